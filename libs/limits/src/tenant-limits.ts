@@ -19,7 +19,7 @@ const MAX_LOGGED_TENANTS = 20;
 interface ReadFiles {
   readonly overrides: Overrides;
   /** Paths of the files that are not empty. */
-  readonly filled: ReadonlySet<string>;
+  readonly nonEmptyPaths: ReadonlySet<string>;
 }
 
 export interface RuntimeLimitsDeps {
@@ -38,12 +38,12 @@ export class RuntimeLimits implements LimitsSource {
   readonly #defaults: TenantLimits;
   readonly #settings: RuntimeConfigSettings;
   readonly #deps: RuntimeLimitsDeps;
-  readonly #isGood: Gauge;
+  readonly #reloadSucceeded: Gauge;
   #byTenant: ReadonlyMap<string, TenantLimits> = new Map();
   /** Overrides from the last successful reload. */
   #overrides: Overrides = new Map();
   /** The paths of the override files that were non-empty at the last successful reload. */
-  #filled: ReadonlySet<string> = new Set();
+  #nonEmptyPaths: ReadonlySet<string> = new Set();
   /** The warnings about the current files, which a reload does not repeat. */
   #warnings: ReadonlySet<string> = new Set();
 
@@ -51,12 +51,12 @@ export class RuntimeLimits implements LimitsSource {
     this.#defaults = defaults;
     this.#settings = settings;
     this.#deps = deps;
-    this.#isGood = deps.registry.define({
-      isGood: gauge(
+    this.#reloadSucceeded = deps.registry.define({
+      reloadSucceeded: gauge(
         "runtime_config_last_reload_successful",
         "1 if the last reload of the overrides was successful, otherwise 0.",
       ),
-    }).isGood;
+    }).reloadSucceeded;
   }
 
   limitsFor(tenant: string): TenantLimits {
@@ -93,7 +93,7 @@ export class RuntimeLimits implements LimitsSource {
       this.#apply(await this.#read());
       this.#logChanges(before);
     } catch (error) {
-      this.#isGood.set(0);
+      this.#reloadSucceeded.set(0);
       this.#deps.logger.error("cannot reload overrides, keeping the previous ones", { error });
     }
   }
@@ -107,7 +107,10 @@ export class RuntimeLimits implements LimitsSource {
     );
     for (const warning of warnings) if (!this.#warnings.has(warning)) this.#deps.logger.warn(warning);
     this.#warnings = warnings;
-    return { overrides, filled: new Set(files.flatMap(({ path, text }) => (isBlank(text) ? [] : [path]))) };
+    return {
+      overrides,
+      nonEmptyPaths: new Set(files.flatMap(({ path, text }) => (isBlank(text) ? [] : [path]))),
+    };
   }
 
   async #readText(path: string): Promise<string> {
@@ -120,7 +123,7 @@ export class RuntimeLimits implements LimitsSource {
     // Reject a file that has suddenly become empty. Many tools truncate a file before rewriting it,
     // so we may have caught it mid-write. Dropping the overrides could shorten a tenant's retention
     // and cause its data to be deleted.
-    if (isBlank(text) && this.#filled.has(path))
+    if (isBlank(text) && this.#nonEmptyPaths.has(path))
       throw new OverridesError(
         `-runtime-config.file has become empty: "${path}"; to remove all overrides, write "overrides: {}"`,
       );
@@ -139,13 +142,13 @@ export class RuntimeLimits implements LimitsSource {
     });
   }
 
-  #apply({ overrides, filled }: ReadFiles): void {
+  #apply({ overrides, nonEmptyPaths }: ReadFiles): void {
     this.#overrides = overrides;
-    this.#filled = filled;
+    this.#nonEmptyPaths = nonEmptyPaths;
     this.#byTenant = new Map(
       [...overrides].map(([tenant, limits]) => [tenant, { ...this.#defaults, ...limits }]),
     );
-    this.#isGood.set(1);
+    this.#reloadSucceeded.set(1);
   }
 }
 

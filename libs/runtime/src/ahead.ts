@@ -12,12 +12,12 @@ export async function* mapAhead<T, U>(
 ): AsyncGenerator<U, void, undefined> {
   const items = Symbol.asyncIterator in source ? source[Symbol.asyncIterator]() : source[Symbol.iterator]();
   const pending: Promise<U>[] = [];
-  let isOver = false;
+  let isExhausted = false;
   try {
     for (;;) {
-      while (!isOver && pending.length < concurrency) {
+      while (!isExhausted && pending.length < concurrency) {
         const next = await items.next();
-        if (next.done === true) isOver = true;
+        if (next.done === true) isExhausted = true;
         else pending.push(handled(work(next.value)));
       }
       const first = pending.shift();

@@ -13,7 +13,7 @@ const DISPOSED = Symbol("disposed");
  * That is enough for a twentieth of a core, and it still ends the calls of a process that is
  * permanently overloaded.
  */
-const MAX_STRETCH = 20;
+const MAX_EXTENSION_FACTOR = 20;
 
 /** The deadline of each signal, on the scale of `runningMs(systemClock)`. */
 const endsMs = new WeakMap<AbortSignal, number>();
@@ -98,7 +98,7 @@ function afterRunning(
   const sleep = (stepMs: number): void => {
     sleptMs += stepMs;
     clock.sleep(stepMs, signal).then(() => {
-      const leftMs = stalls ? Math.min(endMs - stalls.runningMs(), ms * MAX_STRETCH - sleptMs) : 0;
+      const leftMs = stalls ? Math.min(endMs - stalls.runningMs(), ms * MAX_EXTENSION_FACTOR - sleptMs) : 0;
       if (leftMs >= 1) return sleep(leftMs);
       stop();
       onEnd();

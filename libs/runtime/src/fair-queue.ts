@@ -39,7 +39,7 @@ export class FairQueue<T extends { readonly fairnessKey: string }> {
     if (key === undefined) return undefined;
     const queue = this.#waiting.get(key)!;
     const task = queue.shift();
-    // Move this key to the back of the line.
+    // Move this key to the end of the round-robin order.
     this.#waiting.delete(key);
     if (queue.length > 0) this.#waiting.set(key, queue);
     if (this.isEmpty) this.#virtualTimes.clear();

@@ -23,7 +23,7 @@ export function backoffMs({ minBackoffMs, maxBackoffMs }: Backoff, earlierFailur
 }
 
 /**
- * Calls `operation` until it succeeds. Gives up when an error is not retryable, the attempts are
+ * Calls `operation` until it succeeds. Stops when an error is not retryable, the attempts are
  * used up, or `signal` aborts. Each retry first waits for a random time below {@link backoffMs}.
  *
  * @throws the last error from `operation`, or the signal's abort reason.

@@ -38,15 +38,15 @@ export class Semaphore {
     }
     return new Promise((resolve, reject) => {
       const grant = (): void => {
-        signal?.removeEventListener("abort", giveUp);
+        signal?.removeEventListener("abort", onAbort);
         resolve();
       };
-      const giveUp = (): void => {
+      const onAbort = (): void => {
         this.#waiting.delete(grant);
         reject(signal ? abortReason(signal) : new CanceledError("canceled"));
       };
       this.#waiting.add(grant);
-      signal?.addEventListener("abort", giveUp, { once: true });
+      signal?.addEventListener("abort", onAbort, { once: true });
     });
   }
 

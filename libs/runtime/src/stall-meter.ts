@@ -32,17 +32,17 @@ export interface StallMeterDeps {
 /** This is well below the 100 ms for which a container's CPU limit pauses a process at a time. */
 const TICK_MS = 20;
 /** Ticks slow down to this interval. A multiple of 100 ms could always miss those pauses. */
-const CALM_TICK_MS = 130;
+const MAX_TICK_MS = 130;
 const SLOWDOWN = 1.2;
 /** A tick that is this late is a sign of more stalls to come. */
-const ALARMING_MS = 15;
+const LATE_TICK_MS = 15;
 /** Timers are this imprecise even on an idle machine. */
 const TOLERANCE_MS = 2;
 /** The threads are inspected this rarely, because that takes a file read for each of them. */
 const WINDOW_MS = 250;
-const CALM_WINDOW_MS = 1000;
+const MAX_WINDOW_MS = 1000;
 /** If a thread has waited for this fraction of a window, we go back to the shortest window. */
-const ALARMING_SHARE = 0.2;
+const STALLED_FRACTION = 0.2;
 
 export class StallMeter implements Stalls {
   readonly #deps: StallMeterDeps;
@@ -87,8 +87,8 @@ export class StallMeter implements Stalls {
 
   #tick(): void {
     const nowMs = this.#deps.monotonicMs();
-    const isCalm = nowMs - this.#dueMs < ALARMING_MS;
-    this.#tickMs = isCalm ? Math.min(Math.round(this.#tickMs * SLOWDOWN), CALM_TICK_MS) : TICK_MS;
+    const isCalm = nowMs - this.#dueMs < LATE_TICK_MS;
+    this.#tickMs = isCalm ? Math.min(Math.round(this.#tickMs * SLOWDOWN), MAX_TICK_MS) : TICK_MS;
     this.#totalMs = this.#totalAt(nowMs);
     this.#dueMs = Infinity;
     if (this.#watcherCount === 0) return;
@@ -105,8 +105,8 @@ export class StallMeter implements Stalls {
     // Late ticks and waiting threads are signs of the same stall, so we take the larger of the two.
     this.#totalMs = Math.max(this.#totalMs, totalMs + Math.min(longestMs, nowMs - startMs));
     this.#window = { startMs: nowMs, totalMs: this.#totalMs, waitsMs };
-    const isCalm = before !== undefined && longestMs < ALARMING_SHARE * (nowMs - startMs);
-    this.#windowMs = isCalm ? Math.min(2 * this.#windowMs, CALM_WINDOW_MS) : WINDOW_MS;
+    const isCalm = before !== undefined && longestMs < STALLED_FRACTION * (nowMs - startMs);
+    this.#windowMs = isCalm ? Math.min(2 * this.#windowMs, MAX_WINDOW_MS) : WINDOW_MS;
   }
 }
 

@@ -43,7 +43,7 @@ export class TimeSlicer {
    * when it does not yield, so await it after every small unit of work.
    */
   async yieldIfDue(): Promise<void> {
-    if (!this.#isOver) return;
+    if (!this.#isSliceOver) return;
     // If several concurrent parts of the computation get here, they all wait for the same pause.
     await (this.#pause ??= this.#startPause());
   }
@@ -53,13 +53,13 @@ export class TimeSlicer {
     for (;;) {
       const step = steps.next();
       if (step.done) return step.value;
-      if (!this.#isOver) continue;
+      if (!this.#isSliceOver) continue;
       await this.yieldIfDue();
       signal.throwIfAborted();
     }
   }
 
-  get #isOver(): boolean {
+  get #isSliceOver(): boolean {
     return this.#clock.monotonicMs() - this.#startMs >= this.#sliceMs;
   }
 

@@ -31,13 +31,13 @@ import { observe, type RequestObserver } from "./observation/observed-requests.t
 import { admitCalls, restrictOperatorRoutes, type OperatorAccess } from "./access/operator-access.ts";
 import { plainErrorHandler } from "./routing/plain-errors.ts";
 import { compressPlainResponses } from "./routing/response-gzip.ts";
-import { reportCutResponses, ResponseMemory } from "./limits/response-memory.ts";
+import { reportEvictedResponses, ResponseMemory } from "./limits/response-memory.ts";
 import { requestPath } from "./routing/request-path.ts";
 import { RequestMemory } from "./limits/request-memory.ts";
 import { admission } from "./limits/admission.ts";
 import { rpcOptions, rpcRoutes, type RpcRoutesOptions } from "./routing/rpc-routes.ts";
 import { traceRequests } from "./observation/trace-requests.ts";
-import { typeUntypedBody } from "./routing/untyped-bodies.ts";
+import { addDefaultContentType } from "./routing/untyped-bodies.ts";
 
 export interface ListenerSettings {
   /** The address to listen on, or an empty string to listen on all IPv6 and IPv4 addresses. */
@@ -196,7 +196,7 @@ export class HearthServer implements AsyncDisposable {
     const rejectsUnauthenticated = internalTokenCheck(deps.internalToken, settings.tls !== undefined);
     const memory = deps.callers && new RequestMemory(settings.maxRequestMemoryBytes ?? 0, deps);
     const responses =
-      deps.callers && new ResponseMemory(settings.maxResponseMemoryBytes ?? 0, reportCutResponses(deps));
+      deps.callers && new ResponseMemory(settings.maxResponseMemoryBytes ?? 0, reportEvictedResponses(deps));
     const callers = {
       multitenancyEnabled: deps.callers?.multitenancyEnabled ?? false,
       identify: auth?.identify,
@@ -215,7 +215,7 @@ export class HearthServer implements AsyncDisposable {
         // Nearly every response depends on the tenant, which shared caches know nothing about.
         // Routes with public content replace this header.
         if (deps.callers) response.setHeader("cache-control", "private, no-store");
-        responses?.follow(request, response, fairnessKeyOf(caller));
+        responses?.track(request, response, fairnessKeyOf(caller));
         if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
         // Skip the fast path while the server is closing, so that new requests reach Fastify, which
         // rejects them.
@@ -276,13 +276,13 @@ export class HearthServer implements AsyncDisposable {
     this.#closing.abort();
     this.#closeLoopback();
     const drained = new AbortController();
-    const cut = this.#clock
+    const forcedClose = this.#clock
       .sleep(this.#settings.gracefulShutdownTimeoutMs, drained.signal)
       .then(() => this.#server.closeAllConnections())
       .catch(() => undefined);
     await this.#app.close();
     drained.abort();
-    await cut;
+    await forcedClose;
   }
 }
 
@@ -349,7 +349,7 @@ function addRoutes(
 ): void {
   app.addHook("onRequest", (request, _, done) => {
     dropOverlongTimeouts(request.raw.headers);
-    typeUntypedBody(request.raw);
+    addDefaultContentType(request.raw);
     done();
   });
   if (counting) countRequests(app, counting);

@@ -78,7 +78,7 @@ function escapeUnsafe(json: string): string {
 function plain(value: unknown): unknown {
   switch (typeof value) {
     case "string":
-      return cut(value);
+      return truncated(value);
     case "bigint":
       return value.toString();
     case "number":
@@ -87,7 +87,7 @@ function plain(value: unknown): unknown {
     case "function":
       return String(value);
     default:
-      return isError(value) ? cut(describeError(value)) : value;
+      return isError(value) ? truncated(describeError(value)) : value;
   }
 }
 
@@ -133,7 +133,7 @@ function isError(value: unknown): value is Error {
   );
 }
 
-function cut(text: string): string {
+function truncated(text: string): string {
   return text.length <= MAX_TEXT_LENGTH
     ? text
     : `${text.slice(0, MAX_TEXT_LENGTH)}… (${text.length} characters)`;

@@ -1,7 +1,7 @@
 import { ResourcePool } from "@hearth/runtime";
 
 /** One request can make several tasks, so fair shares are computed from at least this total. */
-const MIN_SHARED_PLACES = 16;
+const MIN_SHARED_CAPACITY = 16;
 
 /**
  * Limits the number of outstanding tasks without letting one fairness key (usually a tenant) lock
@@ -14,7 +14,7 @@ export class FairShareLimiter {
 
   constructor(size: number) {
     this.#size = size;
-    this.#tasks = new ResourcePool({ capacity: Math.max(size, MIN_SHARED_PLACES) });
+    this.#tasks = new ResourcePool({ capacity: Math.max(size, MIN_SHARED_CAPACITY) });
   }
 
   /** The total number of tasks across all fairness keys. */
@@ -28,9 +28,9 @@ export class FairShareLimiter {
    */
   hasCapacityFor(fairnessKey: string): boolean {
     if (this.count < this.#size) return true;
-    const isModest =
+    const isBelowFairShare =
       fairnessKey !== "" && this.#tasks.usedBy(fairnessKey) < this.#tasks.fairShare(fairnessKey);
-    return isModest && this.count < 2 * this.#size;
+    return isBelowFairShare && this.count < 2 * this.#size;
   }
 
   enter(fairnessKey: string): void {

@@ -20,6 +20,7 @@ const CALL_WORD = 4;
 const WORD_COUNT = 5;
 const IN_CALL = 1;
 const ENDING = 2;
+/** Is stored in `LOADS_WORD` to forbid further loads. */
 const SEALED = -(2 ** 30);
 /** This is more than a tenant's name can take, with any prefix that a pool adds to it. */
 const MAX_KEY_BYTES = 512;

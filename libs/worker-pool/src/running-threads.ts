@@ -28,7 +28,7 @@ export interface ThreadLoss {
   readonly fairnessKey: string;
 }
 
-/** A thread's memory at its latest reading. All of it is 0 once the thread has been ended. */
+/** A thread's memory at its latest measurement. All of it is 0 once the thread has been ended. */
 export interface ThreadMemory {
   readonly isBusy: boolean;
   readonly sizeBytes: number;
@@ -44,8 +44,8 @@ export interface ThreadWork {
   readonly steps: number;
 
   /** How many times the watchdog's CPU time limit the current step may take. */
-  readonly patience: number;
-  /** Whether a caller of the work has given up. */
+  readonly timeoutFactor: number;
+  /** Whether a caller of the work has aborted it. */
   readonly isAbandoned: boolean;
 }
 

@@ -3,8 +3,8 @@ import { invariant } from "@hearth/errors";
 
 import { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
 import { SMALL_TASK_BYTES } from "./memory/memory-need.ts";
-import { noteGarbage, tendWorkerMemory } from "./memory/thread-garbage.ts";
-import { readMeter, shareMeter } from "./memory/thread-memory.ts";
+import { noteGarbage, startWorkerCollections } from "./memory/thread-garbage.ts";
+import { measureOwnMemory, shareMeter } from "./memory/thread-memory.ts";
 import { shareProgress } from "./progress.ts";
 import { protectZlib } from "./protect-zlib.ts";
 import { Transferring } from "./worker-task.ts";
@@ -30,7 +30,7 @@ export type FromThread<Output> =
  */
 export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): void {
   invariant(parentPort, "serveCalls must run in a worker thread");
-  tendWorkerMemory();
+  startWorkerCollections();
   protectZlib();
   // V8 discards all optimized code that uses typed arrays when a thread first transfers a buffer.
   // That would be at the end of the first large task, so we get it over with now.
@@ -40,10 +40,10 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
 
   async function handleCall(id: number, input: Input): Promise<void> {
     const abort = new AbortController();
-    if (running.size === 0) readMeter().restart();
+    if (running.size === 0) measureOwnMemory().restart();
     running.set(id, abort);
     try {
-      const result = await handle(input, abort.signal).finally(readMeter);
+      const result = await handle(input, abort.signal).finally(measureOwnMemory);
       const { value, buffers } = result instanceof Transferring ? result : { value: result, buffers: [] };
       const message: FromThread<Output> = { type: "result", id, output: value };
       port.postMessage(message, buffers as readonly ArrayBuffer[]);
@@ -52,7 +52,7 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
       port.postMessage(message);
     } finally {
       running.delete(id);
-      const { growthBytes } = readMeter();
+      const { growthBytes } = measureOwnMemory();
       if (growthBytes > SMALL_TASK_BYTES) noteGarbage(growthBytes);
     }
   }

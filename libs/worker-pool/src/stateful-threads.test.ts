@@ -173,11 +173,11 @@ describe("StatefulThreads", () => {
     const innocent = call("receive");
     const stalling = call("receive", { fairnessKey: "red" });
     await call("threadId", { fairnessKey: "red" });
-    expect(running.all[0]?.work?.patience).toBe(1);
+    expect(running.all[0]?.work?.timeoutFactor).toBe(1);
     await running.all[0]!.end(new StalledError(5000));
     await call("threadId", { fairnessKey: "red", threadIndex: RETRY });
     const alone = running.all.at(-1)!;
-    expect(alone.work?.patience).toBe(4);
+    expect(alone.work?.timeoutFactor).toBe(4);
     await Promise.all([expect(stalling).rejects.toThrow(StalledError), alone.end(new StalledError(5000))]);
     ports[1]?.postMessage("hello");
     expect(await innocent).toBe("hello");

@@ -55,7 +55,7 @@ export interface CallTarget {
 /** This ends the retries if threads keep dying, as when they cannot start. */
 const MAX_ATTEMPTS = 4;
 /** Multiplies the time that a call may run without progress, if it delays no other tenant. */
-const PATIENCE = 4;
+const TIMEOUT_FACTOR = 4;
 
 /**
  * A set of long-lived threads that keep state, such as a cache, between calls. Unlike a
@@ -125,12 +125,12 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
       try {
         return await this.#send(request, threadIndex, call);
       } catch (loss) {
-        if (this.#hasStoppedForOthers(loss, threadIndex)) return await this.#retryAlone(request, call);
+        if (this.#failedDueToOtherCalls(loss, threadIndex)) return await this.#retryAlone(request, call);
         if (!(loss instanceof ThreadLostError)) throw loss;
         if (fairnessKey === "" || attempt === MAX_ATTEMPTS) throw loss.forCaller(messages.died);
         // Any call may have filled the memory, and so may the cache. But only the work that was
         // running can have stalled or crashed.
-        const lackedMemory = isForMemory(loss);
+        const lackedMemory = ranOutOfMemory(loss);
         // Wait until the lost thread has freed its memory, or the retry would run short too.
         if (lackedMemory) await untilAborted(loss.exited, signal);
         // A small call is hardly the cause, and would wait for seconds behind all other suspects.
@@ -142,7 +142,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   }
 
   /** Memory is measured by thread, so a call may stop itself for what concurrent calls took. */
-  #hasStoppedForOthers(error: unknown, threadIndex: number): boolean {
+  #failedDueToOtherCalls(error: unknown, threadIndex: number): boolean {
     const othersBytes = this.#threads.get(threadIndex)?.thread.memory.reservedBytes ?? 0;
     return (
       error instanceof ResourceExhaustedError &&
@@ -173,7 +173,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     try {
       return await this.#send(request, retryThreadIndex, call);
     } catch (loss) {
-      if (isFirst || !(loss instanceof ThreadLostError && isForMemory(loss))) throw loss;
+      if (isFirst || !(loss instanceof ThreadLostError && ranOutOfMemory(loss))) throw loss;
       await untilAborted(loss.exited, call.signal);
       return await this.#send(request, retryThreadIndex, call);
     }
@@ -193,12 +193,15 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
       this.#threads.delete(threadIndex);
       onThreadEnd?.(threadIndex);
     };
-    const started = { thread: new Thread({ role, entry, ...data, patience: PATIENCE, onEnd }), encode };
+    const started = {
+      thread: new Thread({ role, entry, ...data, timeoutFactor: TIMEOUT_FACTOR, onEnd }),
+      encode,
+    };
     this.#threads.set(threadIndex, started);
     return started;
   }
 }
 
-function isForMemory(loss: ThreadLostError): boolean {
+function ranOutOfMemory(loss: ThreadLostError): boolean {
   return failureClassOf(loss) === "too_large" && !(loss.cause instanceof StalledError);
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { PATIENCE_MS, RESERVE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
+import { BACKLOG_MS, RESERVE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 
 interface Task extends ScheduledTask {
   readonly name: string;
@@ -78,9 +78,9 @@ describe("ThreadSchedule", () => {
     const schedule = scheduleOf(1, [running]);
     schedule.start(0);
     for (const name of waiting) schedule.add(task(name));
-    expect(schedule.start(PATIENCE_MS - 1)).toBeUndefined();
-    expect(schedule.start(PATIENCE_MS)?.name).toBe(spare);
-    expect(schedule.start(2 * PATIENCE_MS)).toBeUndefined();
+    expect(schedule.start(BACKLOG_MS - 1)).toBeUndefined();
+    expect(schedule.start(BACKLOG_MS)?.name).toBe(spare);
+    expect(schedule.start(2 * BACKLOG_MS)).toBeUndefined();
   });
 
   it("uses the reserve thread from a backlog on, until there has been none for a while", () => {
@@ -94,11 +94,11 @@ describe("ThreadSchedule", () => {
       if (schedule.isWaiting) schedule.end(schedule.start(nowMs + waitMs)!, nowMs + waitMs);
       return running.length;
     }
-    expect(concurrencyAt(0, PATIENCE_MS - 1)).toBe(1);
-    expect(concurrencyAt(PATIENCE_MS, PATIENCE_MS - 1)).toBe(1);
-    expect(concurrencyAt(1000, PATIENCE_MS)).toBe(2);
+    expect(concurrencyAt(0, BACKLOG_MS - 1)).toBe(1);
+    expect(concurrencyAt(BACKLOG_MS, BACKLOG_MS - 1)).toBe(1);
+    expect(concurrencyAt(1000, BACKLOG_MS)).toBe(2);
     expect(concurrencyAt(1000 + RESERVE_MS)).toBe(2);
-    expect(concurrencyAt(1000 + RESERVE_MS + PATIENCE_MS)).toBe(1);
+    expect(concurrencyAt(1000 + RESERVE_MS + BACKLOG_MS)).toBe(1);
   });
 
   it("removes a dropped task, while its fairness key keeps the turn", () => {

@@ -12,8 +12,8 @@ export interface ScheduledTask {
  * How long all regular threads must have been busy with their current tasks before the spare thread
  * may be used.
  */
-export const PATIENCE_MS = 250;
-/** How long the last regular thread, if it is held in reserve, stays in use after a backlog. */
+export const BACKLOG_MS = 250;
+/** How long the last regular thread, with `reservesLastThread`, stays in use after a backlog. */
 export const RESERVE_MS = 10_000;
 
 /**
@@ -22,10 +22,10 @@ export const RESERVE_MS = 10_000;
  *
  * The tasks of one key could still occupy every thread for seconds, so we allow one spare thread.
  * It becomes available once all regular threads have been busy with their current tasks for {@link
- * PATIENCE_MS}. Only a key with no running tasks may use it.
+ * BACKLOG_MS}. Only a key with no running tasks may use it.
  *
  * The last regular thread can be held in reserve. It is then used only during a backlog, which
- * means that the queue has not been empty for {@link PATIENCE_MS}.
+ * means that the queue has not been empty for {@link BACKLOG_MS}.
  */
 export class ThreadSchedule<T extends ScheduledTask> {
   readonly #maxThreads: number;
@@ -57,7 +57,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
    * right now.
    */
   start(nowMs: number): T | undefined {
-    if (this.isWaiting && nowMs - this.#waitingSinceMs >= PATIENCE_MS)
+    if (this.isWaiting && nowMs - this.#waitingSinceMs >= BACKLOG_MS)
       this.#reserveUntilMs = nowMs + RESERVE_MS;
     const isFree =
       this.#running.size < (nowMs < this.#reserveUntilMs ? this.#maxThreads : this.#usualThreads);
@@ -89,7 +89,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
 
   #nextForSpare(nowMs: number): T | undefined {
     if (this.#running.size > this.#maxThreads) return undefined;
-    for (const startMs of this.#running.values()) if (nowMs - startMs < PATIENCE_MS) return undefined;
+    for (const startMs of this.#running.values()) if (nowMs - startMs < BACKLOG_MS) return undefined;
     const busy = new Set(Array.from(this.#running.keys(), ({ fairnessKey }) => fairnessKey));
     const isEligible = ({ fairnessKey }: T): boolean => !busy.has(fairnessKey);
     const urgent = this.#urgent.takeIf(isEligible);

@@ -26,7 +26,7 @@ export interface ThreadOptions {
    * The watchdog ends a thread if a step (the work between two reports of progress) takes too long.
    * This multiplies its time limit while the thread delays no other tenant.
    */
-  readonly patience?: number;
+  readonly timeoutFactor?: number;
   /** Called once, when the thread stops taking calls and before its calls fail. */
   readonly onEnd: () => void;
 }
@@ -71,9 +71,9 @@ export class ThreadLostError extends Error {
 
 /**
  * Large inputs take longer, so a step gets the watchdog's limit once more per this much input. With
- * a limit of 5 s and a `patience` of 1, a step with 8 MiB of input may take 15 s.
+ * a limit of 5 s and a `timeoutFactor` of 1, a step with 8 MiB of input may take 15 s.
  */
-const PATIENCE_BYTES = 4 * 2 ** 20;
+const BYTES_PER_TIMEOUT = 4 * 2 ** 20;
 
 const LOAD_POLL_MS = 10;
 /** If loading code takes longer than this, the thread is stuck, and we terminate it anyway. */
@@ -95,7 +95,7 @@ export class Thread implements RunningThread {
   readonly worker: Worker;
   readonly online: Promise<void>;
   readonly lost: Promise<ThreadLoss>;
-  readonly #options: Pick<ThreadOptions, "patience" | "onEnd">;
+  readonly #options: Pick<ThreadOptions, "timeoutFactor" | "onEnd">;
   readonly #progress = new Progress();
   readonly #meter = new MemoryMeter();
   readonly #calls = new Map<number, Call>();
@@ -105,7 +105,7 @@ export class Thread implements RunningThread {
   #hasEnded = false;
   #isMeasuring = false;
   /** The call that has had the thread to itself so far. Only its memory can be told apart. */
-  #loneCall: Call | undefined;
+  #exclusiveCall: Call | undefined;
 
   constructor({ role, entry, workerData, transferList = [], ...options }: ThreadOptions) {
     this.role = role;
@@ -127,14 +127,14 @@ export class Thread implements RunningThread {
     if (this.#calls.size === 0 && !this.#hasEnded) return undefined;
     // Before its first step, a thread is loading our own code. After its end, it may be stuck in
     // native code. Ending it would help in neither case.
-    if (steps === 0 || this.#hasEnded) return { steps, patience: Infinity, isAbandoned: false };
+    if (steps === 0 || this.#hasEnded) return { steps, timeoutFactor: Infinity, isAbandoned: false };
     const signals = [...this.#calls.values()]
       .filter((call) => call.fairnessKey === fairnessKey)
       .map(({ signal }) => signal);
     const mayTakeLong = signals.some(({ aborted }) => !aborted) && !this.#isShared;
     return {
       steps,
-      patience: mayTakeLong ? (this.#options.patience ?? 1) + inputBytes / PATIENCE_BYTES : 1,
+      timeoutFactor: mayTakeLong ? (this.#options.timeoutFactor ?? 1) + inputBytes / BYTES_PER_TIMEOUT : 1,
       isAbandoned: signals.some(({ aborted }) => aborted),
     };
   }
@@ -174,7 +174,7 @@ export class Thread implements RunningThread {
     this.#post({ type: "call", id, input }, transfer);
     this.#calls.set(id, call);
     // Calls without a reservation are housekeeping, which takes next to no memory.
-    if (reservation) this.#loneCall = this.#calls.size === 1 ? call : undefined;
+    if (reservation) this.#exclusiveCall = this.#calls.size === 1 ? call : undefined;
     this.#sumReservations();
     this.worker.ref();
     signal.addEventListener("abort", cancel, { once: true });
@@ -206,8 +206,8 @@ export class Thread implements RunningThread {
     // This fails if the thread is exiting.
     const heap = await this.worker.getHeapStatistics().catch(() => undefined);
     this.#isMeasuring = false;
-    // A reading from before a call must not count towards that call.
-    if (heap && (nextId === this.#nextId || !this.#loneCall)) this.#meter.add(heap);
+    // A measurement from before a call must not count towards that call.
+    if (heap && (nextId === this.#nextId || !this.#exclusiveCall)) this.#meter.add(heap);
   }
 
   #sumReservations(): void {
@@ -245,9 +245,9 @@ export class Thread implements RunningThread {
     const call = this.#calls.get(message.id);
     this.#calls.delete(message.id);
     this.#sumReservations();
-    if (call === this.#loneCall && message.type === "result")
+    if (call === this.#exclusiveCall && message.type === "result")
       call?.reservation?.notePeak(this.#meter.get("peak"));
-    if (call === this.#loneCall) this.#loneCall = undefined;
+    if (call === this.#exclusiveCall) this.#exclusiveCall = undefined;
     if (this.#calls.size === 0 && !this.#hasEnded) this.worker.unref();
     if (message.type === "result") call?.resolve(message.output);
     else call?.reject(decodeFailure(message.failure));

@@ -4,7 +4,7 @@ import { KeyedSemaphore, sleepInBackground, systemClock } from "@hearth/runtime"
 import type { MemoryPool, Reservation } from "./memory/memory-pool.ts";
 import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
 import { Thread, ThreadLostError } from "./thread.ts";
-import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
+import { BACKLOG_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 import type { TaskCall } from "./worker-task.ts";
 
 export interface ThreadsSettings {
@@ -143,7 +143,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
 
   async #retryLater(): Promise<void> {
     this.#isRetryScheduled = true;
-    await systemClock.sleep(PATIENCE_MS);
+    await systemClock.sleep(BACKLOG_MS);
     this.#isRetryScheduled = false;
     this.#startTasks();
   }
@@ -226,7 +226,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
     this.#isSweeping = false;
   }
 
-  /** Says how long the youngest thread may be idle. */
+  /** How long the thread that started last may be idle before it is ended. */
   get #idleTimeoutMs(): number {
     const { idleTimeoutMs, keepsFirstThread } = this.#settings;
     if (!this.#isMemoryScarce) return this.count === 1 && keepsFirstThread ? Infinity : idleTimeoutMs;

@@ -7,7 +7,7 @@ interface Behavior {
   /** The share of a processor that the thread gets. */
   readonly cpuShare?: number;
   readonly stepMs?: number;
-  readonly patience?: number;
+  readonly timeoutFactor?: number;
   readonly isAbandoned?: boolean;
   readonly isIdle?: boolean;
   readonly limitMs?: number;
@@ -15,7 +15,13 @@ interface Behavior {
 
 /** Watches a thread for a minute. Returns the second in which it was ended, and its last stall. */
 async function watch(behavior: Behavior): Promise<{ endedAt: number | undefined; stalledMs: number }> {
-  const { cpuShare = 1, stepMs = Infinity, patience = 1, isAbandoned = false, limitMs = 5000 } = behavior;
+  const {
+    cpuShare = 1,
+    stepMs = Infinity,
+    timeoutFactor = 1,
+    isAbandoned = false,
+    limitMs = 5000,
+  } = behavior;
   const clock = new ManualClock();
   const startMs = clock.monotonicMs();
   const elapsedMs = (): number => clock.monotonicMs() - startMs;
@@ -28,7 +34,7 @@ async function watch(behavior: Behavior): Promise<{ endedAt: number | undefined;
         : {
             steps: Math.floor(elapsedMs() / stepMs),
 
-            patience,
+            timeoutFactor,
             isAbandoned,
           };
     },
@@ -47,7 +53,7 @@ async function watch(behavior: Behavior): Promise<{ endedAt: number | undefined;
 it.each<{ rule: string; behavior: Behavior; endedAt?: number }>([
   { rule: "ends a thread that spins", behavior: {}, endedAt: 5 },
   { rule: "counts only CPU time", behavior: { cpuShare: 0.1 }, endedAt: 50 },
-  { rule: "lets a patient thread take longer", behavior: { patience: 3 }, endedAt: 15 },
+  { rule: "lets a patient thread take longer", behavior: { timeoutFactor: 3 }, endedAt: 15 },
   {
     rule: "ends abandoned work that waits forever",
     behavior: { cpuShare: 0, isAbandoned: true },

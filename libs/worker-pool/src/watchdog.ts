@@ -5,10 +5,10 @@ import type { RunningThread } from "./running-threads.ts";
 
 export const CHECK_MS = 250;
 /**
- * Work that waits forever uses no CPU time. So once its caller has given up, we go by elapsed time
- * too, and end the thread after this many times the limit.
+ * Work that waits forever uses no CPU time. So once its caller has aborted it, we go by elapsed
+ * time too, and end the thread after this many times the limit.
  */
-const ABANDONED_PATIENCE = 2;
+const ABANDONED_TIMEOUT_FACTOR = 2;
 
 export type WatchedThread = Pick<RunningThread, "role" | "work" | "cpuMs" | "end">;
 
@@ -62,7 +62,7 @@ export class Watchdog {
   #check(thread: WatchedThread, stall: Stall | undefined): void {
     const { work } = thread;
     if (work === undefined) return;
-    const { steps, patience, isAbandoned } = work;
+    const { steps, timeoutFactor, isAbandoned } = work;
     if (stall?.steps !== steps) {
       this.#stalls.set(thread, { steps, elapsedMs: 0, abandonedMs: 0, usedCpuMs: 0, isMeasuring: false });
       return;
@@ -71,7 +71,7 @@ export class Watchdog {
     stall.elapsedMs += CHECK_MS;
     stall.abandonedMs = isAbandoned ? stall.abandonedMs + CHECK_MS : 0;
     const limitMs = this.#limitMs;
-    if (stall.usedCpuMs >= limitMs * patience || stall.abandonedMs >= limitMs * ABANDONED_PATIENCE)
+    if (stall.usedCpuMs >= limitMs * timeoutFactor || stall.abandonedMs >= limitMs * ABANDONED_TIMEOUT_FACTOR)
       void thread.end(new StalledError(limitMs));
     else if (!stall.isMeasuring) void measure(thread, stall);
   }

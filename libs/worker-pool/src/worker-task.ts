@@ -8,7 +8,7 @@
  */
 import { pathToFileURL } from "node:url";
 
-import { readMeter } from "./memory/thread-memory.ts";
+import { measureOwnMemory } from "./memory/thread-memory.ts";
 import { beginWork, reportProgress, whileLoading } from "./progress.ts";
 
 /** A function that {@link WorkerPool.run} can call in a worker. */
@@ -76,7 +76,7 @@ async function loadTasks(entryPath: string): Promise<Tasks> {
     const tasks = (await whileLoading(() => import(pathToFileURL(entryPath).href))) as Tasks;
     tasksByPath.set(entryPath, tasks);
     // The loaded code outlives the task, so don't count it toward the task's memory.
-    readMeter().restart();
+    measureOwnMemory().restart();
     return tasks;
   } catch (error) {
     // This is no fault of the task. Dying makes it a failure of the thread, which is logged.

@@ -68,7 +68,7 @@ class SimulatedProcess {
     );
     const memory = {
       usedBytes: () => this.#usedBytes(),
-      tidy() {},
+      collectYoung() {},
       collect: () => void (this.#garbageBytes = 0),
     };
     this.#limiter = new MemoryLimiter(LIMIT_BYTES, {

@@ -47,7 +47,7 @@ export const scrapeSettings = defineSettings(
       flag: "scrape.max-buffer-memory",
       default: 64 * 2 ** 20,
       min: 2 ** 20,
-      doc: "Memory for profiles that are being downloaded or wait to be stored. When it is full, the tenant and namespace that use the most give up their largest one.",
+      doc: "Memory for profiles that are being downloaded or wait to be stored. When it is full, the tenant and namespace that use the most lose their largest one.",
     }),
     maxBaselineBytes: setting.sizeBytes({
       flag: "scrape.max-baseline-memory",

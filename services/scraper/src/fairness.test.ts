@@ -144,9 +144,9 @@ describe.each([
 
   it("in flight", () => {
     const buffers = new Buffers(100);
-    const signals = [...Array.from({ length: 10 }, () => red), other].map((owner) => {
-      const reservation = buffers.reserve(owner, new AbortController().signal);
-      reservation.resize(owner === red ? 10 : 30);
+    const signals = [...Array.from({ length: 10 }, () => red), other].map((fairnessKey) => {
+      const reservation = buffers.reserve(fairnessKey, new AbortController().signal);
+      reservation.resize(fairnessKey === red ? 10 : 30);
       return reservation.signal;
     });
     expect([signals.at(-1)!.aborted, signals.filter(({ aborted }) => aborted).length]).toEqual([false, 3]);
@@ -154,8 +154,8 @@ describe.each([
 
   it("as baselines", () => {
     const baselines = new BaselineMemory(100);
-    const keep = (owner: typeof red, sizeBytes: number) => {
-      const holder = { owner, dropBaseline: (): void => void baselines.replace(holder, 0) };
+    const keep = (fairnessKey: typeof red, sizeBytes: number) => {
+      const holder = { fairnessKey, dropBaseline: (): void => void baselines.replace(holder, 0) };
       return baselines.replace(holder, sizeBytes)?.reason;
     };
     for (let count = 0; count < 20; count++) keep(red, 5);

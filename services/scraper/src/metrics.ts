@@ -17,8 +17,8 @@ export function scraperMetrics(registry: MetricRegistry) {
       "scrape_job",
       "result",
     ]),
-    missedSlots: counter(
-      "scraper_missed_slots_total",
+    missedScrapes: counter(
+      "scraper_missed_scrapes_total",
       "Scrapes that did not start, because the previous one took too long or the process was held up.",
       ["scrape_job"],
     ),

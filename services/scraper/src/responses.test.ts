@@ -20,11 +20,11 @@ const CPU = ["cpu", "nanoseconds"] as const;
 const TASK = { maxSizeBytes: 100_000, timeMs: 1000, intervalMs: 500, encoding: "", previous: undefined };
 
 /** Scrapes one profile of one program, and returns the first value of all that were stored. */
-async function scrape(world: World, name: string, program: Get, slotCount: number, keys = {}) {
+async function scrape(world: World, name: string, program: Get, intervalCount: number, keys = {}) {
   const pprof_config = { ...ONLY_MEMORY.pprof_config, memory: { enabled: false }, [name]: {} };
   const job = { job_name: "a", profiling_config: { pprof_config }, static_configs: [{ targets: ["a:1"] }] };
   world.start({ jobs: { current: jobsOf({ ...job, ...keys }) }, connect: () => program });
-  await world.clock.advance(slotCount * INTERVAL_MS);
+  await world.clock.advance(intervalCount * INTERVAL_MS);
   return [...world.stored.values()].map(({ bytes }) => bytes);
 }
 
@@ -44,13 +44,13 @@ describe("a recording", () => {
     { name: "process_cpu", seconds: [3] },
     { name: "process_cpu", seconds: [60] },
     { name: "fgprof", seconds: [1] },
-  ])("of $name with seconds=$seconds stands for its whole slot", async ({ name, seconds }) => {
+  ])("of $name with seconds=$seconds stands for its whole interval", async ({ name, seconds }) => {
     const world = new World();
     const stored = await scrape(world, name, busy(world), 3, { params: { seconds } });
     expect(new Set(stored)).toEqual(new Set([INTERVAL_MS]));
   });
 
-  it("stands for the slots that it takes up if the program ignores seconds", async () => {
+  it("stands for the intervals that it takes up if the program ignores seconds", async () => {
     const world = new World();
     const stored = await scrape(world, "process_cpu", busy(world, 30_000), 6, { scrape_timeout: "1m" });
     expect(new Set(stored)).toEqual(new Set([2 * INTERVAL_MS]));
@@ -63,8 +63,8 @@ describe("a recording", () => {
     expect(new Set(await scrape(world, "process_cpu", flaky, 6))).toEqual(new Set([INTERVAL_MS]));
   });
 
-  function prepared(sketch: PprofSketch, slotCount = 1) {
-    const valueKind = { requestedMs: 14_000, intervalMs: INTERVAL_MS, slotCount };
+  function prepared(sketch: PprofSketch, intervalCount = 1) {
+    const valueKind = { requestedMs: 14_000, intervalMs: INTERVAL_MS, intervalCount };
     const result = prepareScrape({ ...TASK, valueKind, body: new Uint8Array(buildPprof(sketch)) });
     if (result.type === "rejected") throw new Error(result.problem.message);
     const { samples } = decodePprof(gunzipSync(result.profile!));
@@ -76,10 +76,10 @@ describe("a recording", () => {
     { name: "the time that Go needs to stop", statedMs: 14_190, want: 1500 },
     { name: "a shorter duration", statedMs: 3500, want: 6000 },
     { name: "more time than has passed", statedMs: 30_000, want: 700 },
-    { name: "its duration, and arrives a slot late", statedMs: 14_000, slotCount: 2, want: 1500 },
-  ])("is scaled to one interval if it states $name", ({ statedMs, slotCount, want }) => {
+    { name: "its duration, and arrives an interval late", statedMs: 14_000, intervalCount: 2, want: 1500 },
+  ])("is scaled to one interval if it states $name", ({ statedMs, intervalCount, want }) => {
     const sketch = { sampleTypes: [CPU], samples: [{ stack: ["a"], values: [1400] }] };
-    expect(prepared({ ...sketch, durationNanos: statedMs * 1e6 }, slotCount)).toEqual([want]);
+    expect(prepared({ ...sketch, durationNanos: statedMs * 1e6 }, intervalCount)).toEqual([want]);
   });
 
   it("has the right sum of counts, and one value for all stacks with a single sample", () => {
@@ -134,7 +134,7 @@ describe("godeltaprof", () => {
     ["godeltaprof_memory", "alloc_space"],
     ["godeltaprof_block", "delay"],
     ["godeltaprof_mutex", "contentions"],
-  ])("%s is stored only if its %s began in the previous slot", async (name, type) => {
+  ])("%s is stored only if its %s began in the previous interval", async (name, type) => {
     const amounts = [1e9, 30, 20, undefined, 1e9, 10];
     const program: Get = async () => {
       const amount = amounts.shift();

@@ -28,7 +28,7 @@ function gapsMs(world: World): number[] {
 }
 
 describe("replicas", () => {
-  it("divide the targets, and leave a gap of one slot when a target moves", async () => {
+  it("divide the targets, and leave a gap of one interval when a target moves", async () => {
     const world = new World();
     const jobs = { current: jobsOf(SHOP) };
     // DNS never tells the first replica about the second.
@@ -340,15 +340,15 @@ describe("a hostile target", () => {
 });
 
 it.each([
-  { name: "waits for a clock that is set back a little", backSlots: 2, slotCount: 4 },
-  { name: "follows a clock that is set back far", backSlots: 1_000_000, slotCount: 5 },
-])("scraping $name", async ({ backSlots, slotCount }) => {
+  { name: "waits for a clock that is set back a little", backIntervals: 2, intervalCount: 4 },
+  { name: "follows a clock that is set back far", backIntervals: 1_000_000, intervalCount: 5 },
+])("scraping $name", async ({ backIntervals, intervalCount }) => {
   const world = new World();
   world.start({ jobs: { current: jobsOf(SHOP) }, peers: () => [] });
   await world.clock.advance(2 * INTERVAL_MS);
-  world.clock.shiftWallClock(-backSlots * INTERVAL_MS);
+  world.clock.shiftWallClock(-backIntervals * INTERVAL_MS);
   await world.clock.advance(INTERVAL_MS);
   const earlierCount = world.fetched.length;
   await world.clock.advance(5 * INTERVAL_MS);
-  expect(world.fetched.length - earlierCount).toBe(slotCount * ADDRESSES.length);
+  expect(world.fetched.length - earlierCount).toBe(intervalCount * ADDRESSES.length);
 });

@@ -14,7 +14,7 @@ import { messageOf, type Problem } from "./problem.ts";
 import { Job, type JobDeps } from "./scraping/job.ts";
 import { BaselineMemory, Buffers } from "./scraping/memory.ts";
 import { Replicas, type ReplicasDeps } from "./scraping/replicas.ts";
-import { Shares } from "./scraping/shares.ts";
+import { FairShares } from "./scraping/fair-shares.ts";
 import { listTargets } from "./scraping/target-list.ts";
 
 export interface ScraperDeps
@@ -62,7 +62,7 @@ export class Scraper implements AsyncDisposable {
       maxProfileBytes: settings.maxProfileBytes,
       buffers: new Buffers(settings.maxBufferBytes),
       baselineMemory: new BaselineMemory(settings.maxBaselineBytes),
-      targetShares: new Shares(settings.maxTargets),
+      targetShares: new FairShares(settings.maxTargets),
       scrapes: this.#scrapes,
       metrics: scraperMetrics(deps.registry),
     };
@@ -117,7 +117,7 @@ export class Scraper implements AsyncDisposable {
     const outdated = this.#jobs.filter((job) => !isWanted(job));
     this.#jobs = this.#jobs.filter((job) => !outdated.includes(job));
     await Promise.all(outdated.map((job) => job[Symbol.asyncDispose]()));
-    // Announce our jobs first, so that the peers give up our share of targets before we begin.
+    // Announce our jobs first, so that the peers release our share of targets before we begin.
     this.#replicas.jobs = configs.map(({ name }) => name);
     await this.#replicas.greet(stop);
     for (const config of configs) {

@@ -63,7 +63,7 @@ export async function openScraper(
     ),
   );
   // The pool is fair to tenants. We pass it only a few tasks from each group (a job and namespace)
-  // at a time, so that a tenant's groups take turns too.
+  // at a time, so that a tenant's groups are served fairly too.
   const groups = new KeyedSemaphore({ perKey: settings.workerThreads + 1, total: settings.maxTargets });
   const resolver = new Resolver({ timeout: DNS_TIMEOUT_MS, tries: 2 });
   const scraper = new Scraper(settings, {

@@ -37,7 +37,7 @@ export async function expectBucket(root: string, cause: unknown): Promise<void> 
   } catch (error) {
     const errno = errnoOf(error);
     if (errno !== "ENOENT" && errno !== "ENOTDIR") throw readFailure(STAGING_FOLDER, error);
-    if (!(await holdsFile(root))) throw new BucketGoneError({ cause });
+    if (!(await containsFile(root))) throw new BucketGoneError({ cause });
     await makeStaging(root);
   }
 }
@@ -46,7 +46,7 @@ export async function expectBucket(root: string, cause: unknown): Promise<void> 
  * Returns whether the bucket contains at least one file. Folders alone prove nothing, because a
  * `put` may have created them under the mount point while the disk was unmounted.
  */
-async function holdsFile(root: string): Promise<boolean> {
+async function containsFile(root: string): Promise<boolean> {
   try {
     for await (const entry of await opendir(root, { recursive: true })) if (entry.isFile()) return true;
   } catch (error) {

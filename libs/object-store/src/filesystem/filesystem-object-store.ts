@@ -86,9 +86,9 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
    */
   async start(signal: AbortSignal): Promise<void> {
     throwIfAborted(signal);
-    await createRoot(this.#root).catch(rethrowOpening);
-    await makeStaging(this.#root).catch(rethrowOpening);
-    await this.#removeAbandoned(signal).catch(rethrowOpening);
+    await createRoot(this.#root).catch(throwStartupFailure);
+    await makeStaging(this.#root).catch(throwStartupFailure);
+    await this.#removeAbandoned(signal).catch(throwStartupFailure);
   }
 
   /**
@@ -189,7 +189,7 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
    * been removed, we recreate the folder and retry once.
    */
   async #publish(staged: string, path: string, key: string, options: PutOptions): Promise<void> {
-    const move = options.ifNoneMatch === "*" ? moveUnlessTaken : rename;
+    const move = options.ifNoneMatch === "*" ? moveIfAbsent : rename;
     try {
       await move(staged, path);
     } catch (error) {
@@ -210,7 +210,7 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   async #removeIfEmpty(folder: string): Promise<void> {
     if (folder === this.#root) return;
     this.#folders.forget(folder);
-    await rmdir(folder).catch(ignoreUsed);
+    await rmdir(folder).catch(ignoreNotEmpty);
   }
 
   async #read<T>(key: string, signal: AbortSignal, use: (handle: ReadableFile) => Promise<T>): Promise<T> {
@@ -323,7 +323,7 @@ async function writeDurably(path: string, bytes: ObjectContent, signal: AbortSig
  * Moves a file without overwriting the target. We use `link` because, unlike `rename`, it fails if
  * the target already exists.
  */
-async function moveUnlessTaken(from: string, to: string): Promise<void> {
+async function moveIfAbsent(from: string, to: string): Promise<void> {
   await link(from, to);
   await unlink(from);
 }
@@ -367,7 +367,7 @@ function isRunning(pid: number): boolean {
  * Rethrows a startup error as a write failure. We skip the usual check for a missing bucket,
  * because ENOENT during startup only means that a folder could not be created.
  */
-function rethrowOpening(error: unknown): never {
+function throwStartupFailure(error: unknown): never {
   throw writeFailure(STAGING_FOLDER, error);
 }
 
@@ -379,7 +379,7 @@ function ignoreMissing(error: unknown): undefined {
  * Ignores an `rmdir` error if it means that the folder is not empty or is already gone. Any other
  * error is rethrown.
  */
-function ignoreUsed(error: unknown): void {
+function ignoreNotEmpty(error: unknown): void {
   const errno = errnoOf(error);
   if (errno !== "ENOTEMPTY" && errno !== "EEXIST" && errno !== "ENOENT" && errno !== "ENOTDIR") throw error;
 }

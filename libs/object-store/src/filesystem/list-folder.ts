@@ -36,9 +36,9 @@ export async function* listFolder(listing: Listing, folder: string): AsyncGenera
           : undefined;
       if (entry) yield entry;
     } else if (options.delimiter === "/" && name.startsWith(prefix)) {
-      if (isAfter(name, options.startAfter) && (await holdsObjects(listing, name)))
+      if (isAfter(name, options.startAfter) && (await containsObjects(listing, name)))
         yield { type: "prefix", prefix: name };
-    } else if (mayHoldEntries(listing, name)) {
+    } else if (mayContainEntries(listing, name)) {
       yield* listFolder(listing, name);
     }
   }
@@ -77,15 +77,15 @@ async function statObject({ root }: Listing, key: string): Promise<ListEntry | u
  * Returns whether a folder contains an object at any depth. Crashes and unfinished writes can leave
  * empty folders, which must not show up in listings.
  */
-async function holdsObjects(listing: Listing, folder: string): Promise<boolean> {
+async function containsObjects(listing: Listing, folder: string): Promise<boolean> {
   for (const name of await namesIn(listing, folder)) {
     throwIfAborted(listing.signal);
-    if (!name.endsWith("/") || (await holdsObjects(listing, name))) return true;
+    if (!name.endsWith("/") || (await containsObjects(listing, name))) return true;
   }
   return false;
 }
 
-function mayHoldEntries({ prefix, options: { startAfter } }: Listing, folder: string): boolean {
+function mayContainEntries({ prefix, options: { startAfter } }: Listing, folder: string): boolean {
   if (!folder.startsWith(prefix) && !prefix.startsWith(folder)) return false;
   return startAfter === undefined || startAfter.startsWith(folder) || compareKeys(folder, startAfter) > 0;
 }

@@ -15,8 +15,8 @@ export type Breaker =
 
 /**
  * How a call ended. `responded` means that the process responded, even if the response was an
- * error. `abandoned` means that the caller gave up first, which tells us nothing about the health
- * of the process.
+ * error. `abandoned` means that the caller canceled it or timed out first, which tells us nothing
+ * about the health of the process.
  */
 export type Outcome = "responded" | "unavailable" | "abandoned";
 

@@ -89,16 +89,16 @@ export class GroupTransport implements Transport {
   /**
    * Cycles through the members until one of them handles the call, pausing briefly after each pass.
    *
-   * @returns the response, or `undefined` if no attempt has succeeded by `giveUpMs`.
+   * @returns the response, or `undefined` if no attempt has succeeded by `retryUntilMs`.
    */
   async #retryUntilResponse<T>(
     call: (member: Connection, attemptMs: number) => Promise<T>,
-    giveUpMs: number,
+    retryUntilMs: number,
     signal: AbortSignal,
   ): Promise<{ value: T } | undefined> {
     for (let attemptMs = this.#settings.attemptTimeoutMs; ; attemptMs *= 2) {
       const result = await this.#tryEach((member) => call(member, attemptMs), signal);
-      if (result || runningMs(this.#deps.clock) >= giveUpMs) return result;
+      if (result || runningMs(this.#deps.clock) >= retryUntilMs) return result;
       await this.#deps.clock.sleep(this.#deps.random.next() * this.#settings.pauseMs, signal);
     }
   }

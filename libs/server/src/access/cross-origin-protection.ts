@@ -11,7 +11,7 @@ import { plainErrorBody } from "../observation/connect-failure.ts";
 import { noteFailure } from "../observation/observed-requests.ts";
 import { callerOf } from "./callers.ts";
 import type { DeclaredRoute } from "./route-roles.ts";
-import { onlyReads, READING_HTTP_METHODS } from "./operator-access.ts";
+import { onlyReads, READ_ONLY_HTTP_METHODS } from "./operator-access.ts";
 
 /**
  * This module protects against malicious web pages, which can make a visitor's browser send
@@ -64,7 +64,7 @@ export function browserProblem(
   const name = hostName(host);
   if (!isSafeName(name) && !trustedHosts.includes(name))
     return untrusted(
-      `changes from a browser are rejected under the host name ${shown(name)}`,
+      `changes from a browser are rejected under the host name ${truncated(name)}`,
       "if this server is known by that name, add it to -server.trusted-hosts",
     );
   if (isOwnPage) return undefined;
@@ -72,7 +72,7 @@ export function browserProblem(
   if (page !== undefined && (page.host === host.toLowerCase() || trustedHosts.includes(page.hostname)))
     return undefined;
   return untrusted(
-    `changes from a page of another site are rejected: origin=${shown(origin ?? "unknown")}`,
+    `changes from a page of another site are rejected: origin=${truncated(origin ?? "unknown")}`,
     "if you trust that site, add its host name to -server.trusted-hosts",
   );
 }
@@ -87,7 +87,7 @@ export function originProblem(
   const page = fetchSite === undefined ? URL.parse(origin ?? "") : null;
   if (page && (page.host === host.toLowerCase() || trustedHosts.includes(page.hostname))) return undefined;
   return untrusted(
-    `changes from a page of another origin are rejected: origin=${shown(origin ?? "unknown")}`,
+    `changes from a page of another origin are rejected: origin=${truncated(origin ?? "unknown")}`,
     "if a proxy serves Hearth under that name, add it to -server.trusted-hosts",
   );
 }
@@ -118,18 +118,18 @@ export interface CrossOriginOptions {
 export function crossOriginProtection(
   options: CrossOriginOptions,
 ): (request: IncomingMessage, response: ServerResponse) => boolean {
-  const readingPaths = pathsThatOnlyRead(options);
+  const readOnlyPaths = pathsThatOnlyRead(options);
   return (request, response) => {
     const { headers, method = "", url = "" } = request;
     const { origin, "sec-fetch-site": fetchSite } = headers;
     if (origin === undefined && fetchSite === undefined) return false;
     const [path = ""] = url.split("?", 1);
-    if (READING_HTTP_METHODS.has(method) || readingPaths.has(path)) return false;
+    if (READ_ONLY_HTTP_METHODS.has(method) || readOnlyPaths.has(path)) return false;
     const caller = callerOf(request);
     const sentAs = caller.identity?.sentAs;
     if (sentAs === "bearer") return false;
     const route = options.declared?.find(
-      (each) => !READING_HTTP_METHODS.has(each.method) && options.pathPrefix + each.path === path,
+      (each) => !READ_ONLY_HTTP_METHODS.has(each.method) && options.pathPrefix + each.path === path,
     );
     const needsOnlyOrigin = sentAs === "cookie" || (sentAs !== undefined && route?.role === "none");
     const problem = (needsOnlyOrigin ? originProblem : browserProblem)(
@@ -167,7 +167,7 @@ function isSafeName(name: string): boolean {
 }
 
 /** Truncates a header value for use in a message. */
-function shown(text: string): string {
+function truncated(text: string): string {
   return text.length > 100 ? `${text.slice(0, 100)}…` : text;
 }
 

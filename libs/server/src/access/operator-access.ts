@@ -19,7 +19,7 @@ export type OperatorAccess =
   /** `advice` tells everybody else what to do instead. */
   | { readonly type: "local"; readonly advice: string };
 
-export const READING_HTTP_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
+export const READ_ONLY_HTTP_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 
 /** Returns whether an RPC method is declared to have no side effects. */
 export function onlyReads({ idempotency }: DescMethod): boolean {
@@ -42,7 +42,7 @@ export function admitCalls(
 /** Makes all routes of `scope` reject the changes that `access` forbids. */
 export function restrictOperatorRoutes(scope: FastifyInstance, access: OperatorAccess): void {
   scope.addHook("onRequest", async ({ method, raw }) => {
-    if (!READING_HTTP_METHODS.has(method)) admitChange(callerOf(raw), access);
+    if (!READ_ONLY_HTTP_METHODS.has(method)) admitChange(callerOf(raw), access);
   });
 }
 

@@ -11,7 +11,7 @@ import { INTERNAL_TOKEN_HEADER } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 
-import { type Cut, OpenConnections } from "./open-connections.ts";
+import { type Eviction, OpenConnections } from "./open-connections.ts";
 import { UNAUTHENTICATED } from "../limits/unauthenticated.ts";
 import { needs, readTlsFiles, type Routes, serverTls } from "../index.ts";
 import { type StartOptions, startServer } from "../../test/support/start-server.ts";
@@ -37,10 +37,10 @@ const internalToken = new InternalToken({
 const bearer = (name: string) => ({ authorization: `Bearer ${testToken(name)}` });
 
 async function start(options: StartOptions) {
-  const cuts: Cut[] = [];
-  const connections = new OpenConnections(CAPACITY, (cut) => cuts.push(cut));
+  const evictions: Eviction[] = [];
+  const connections = new OpenConnections(CAPACITY, (cut) => evictions.push(cut));
   const settings = { gracefulShutdownTimeoutMs: 0, ...options.settings };
-  return Object.assign(await startServer({ ...options, settings, connections }), { cuts, connections });
+  return Object.assign(await startServer({ ...options, settings, connections }), { evictions, connections });
 }
 
 /** Sends requests whose responses can never be sent, and waits until each is handled or cut. */
@@ -102,7 +102,7 @@ describe.each([
     const agent = new Agent({ keepAlive: true });
     await ask(server.baseUrl, agent, honest);
     for (let i = 0; i < connectionCount; i++) await holdStreams(server.baseUrl, streamCount, hostile);
-    expect(new Set(server.cuts.map(({ fairnessKey }) => fairnessKey))).toEqual(new Set([loser]));
+    expect(new Set(server.evictions.map(({ fairnessKey }) => fairnessKey))).toEqual(new Set([loser]));
     expect(await ask(server.baseUrl, new Agent(), honest)).toEqual([200, false]);
     expect(await ask(server.baseUrl, agent, honest)).toEqual([200, true]);
   });
@@ -112,13 +112,13 @@ it("closes an unauthenticated client's encrypted connection that has too many st
   await using server = await start({ auth, settings: { tls: serverTls(tls) } });
   const session = await holdStreams(`https://localhost:${server.port}`, 100, {});
   if (!session.destroyed) await new Promise((resolve) => session.once("close", resolve));
-  expect(server.cuts).toEqual([{ fairnessKey: UNAUTHENTICATED, limit: "memory" }]);
+  expect(server.evictions).toEqual([{ fairnessKey: UNAUTHENTICATED, limit: "memory" }]);
 });
 
 it("counts headers, which HTTP/2 can repeat for one byte each", async () => {
   await using server = await start({ auth });
   await holdStreams(server.baseUrl, 15, { "x-padding": "x".repeat(15_000) });
-  expect(server.cuts).toEqual([{ fairnessKey: UNAUTHENTICATED, limit: "memory" }]);
+  expect(server.evictions).toEqual([{ fairnessKey: UNAUTHENTICATED, limit: "memory" }]);
 });
 
 it("counts the buffers of pipelined requests that wait", async () => {
@@ -131,7 +131,7 @@ it("counts the buffers of pipelined requests that wait", async () => {
   );
   for (const socket of sockets) socket.resume().write("GET /never HTTP/1.1\r\nhost: a\r\n\r\n".repeat(2));
   await new Promise((resolve) => sockets.map((socket) => socket.once("close", resolve)));
-  expect(server.cuts[0]).toEqual({ fairnessKey: UNAUTHENTICATED, limit: "memory" });
+  expect(server.evictions[0]).toEqual({ fairnessKey: UNAUTHENTICATED, limit: "memory" });
 });
 
 it("shares one limit among ports, and counts unfinished handshakes", async () => {
@@ -146,5 +146,5 @@ it("shares one limit among ports, and counts unfinished handshakes", async () =>
     const silent = connect(second.port, "127.0.0.1").on("error", () => undefined);
     await once(silent.resume(), "connect");
   }
-  expect(first.cuts.length).toBeGreaterThan(0);
+  expect(first.evictions.length).toBeGreaterThan(0);
 });

@@ -149,11 +149,11 @@ export class DualProtocolServer extends Http1Server {
         REQUEST_BYTES + (stream?.endAfterHeaders === false ? STREAMED_BODY_BYTES : 0),
       ),
       waitsForServer,
-      cut: () => (stream ? cancel(stream) : channel.destroy()),
+      evict: () => (stream ? cancel(stream) : channel.destroy()),
     });
     (stream ?? response).once("close", end);
     if (stream?.endAfterHeaders === false)
-      (fairnessKey === UNAUTHENTICATED ? this.#unreadUnauthenticated : this.#unread).follow(stream);
+      (fairnessKey === UNAUTHENTICATED ? this.#unreadUnauthenticated : this.#unread).track(stream);
     return connection.isOpen && !channel.destroyed;
   }
 
@@ -181,7 +181,7 @@ export class DualProtocolServer extends Http1Server {
   }
 
   override closeIdleConnections(): void {
-    this.#cutUndecided();
+    this.#closeUndecided();
     this.#http1.close();
     for (const session of this.#sessions) session.close();
   }
@@ -189,19 +189,19 @@ export class DualProtocolServer extends Http1Server {
   /** Closes all connections, aborting pending requests. */
   override closeAllConnections(): void {
     this.#http1.destroy();
-    this.#cutUndecided();
+    this.#closeUndecided();
     for (const session of this.#sessions) session.destroy();
     // After a graceful close, Node waits for the client to close its side, which may never happen.
     for (const socket of this.#http2Sockets) socket.destroy();
   }
 
-  #cutUndecided(): void {
+  #closeUndecided(): void {
     for (const socket of this.#undecided) socket.destroy();
   }
 
   #onConnection(socket: Socket): void {
     noteAccepted();
-    // We cut the socket itself, because an HTTP/2 session would wait for its client to read.
+    // We destroy the socket itself, because an HTTP/2 session would wait for its client to read.
     let outermost = socket;
     const connection = this.#open.add(socket.remoteAddress ?? "", LAYER_BYTES.tcp, () => outermost.destroy());
     socket.once("close", connection.end);
@@ -287,7 +287,7 @@ export class DualProtocolServer extends Http1Server {
    * stream open.
    */
   #limitTime(stream: ServerHttp2Stream): void {
-    const cut = (): void => {
+    const onDeadline = (): void => {
       if (!hasOwnReadTimeout(stream)) cancel(stream);
     };
     stream.setTimeout(this.#limits.stallTimeoutMs);
@@ -298,7 +298,7 @@ export class DualProtocolServer extends Http1Server {
       // Put a deadline on receiving the whole request. An inactivity timeout is not enough, because
       // a client could evade it by sending an occasional byte.
       const limit = deadline(this.#limits.requestTimeoutMs, systemClock);
-      limit.signal.addEventListener("abort", cut);
+      limit.signal.addEventListener("abort", onDeadline);
       for (const event of ["end", "close"]) stream.once(event, () => limit[Symbol.dispose]());
     }
     // Discard the rest of the request once the response has been sent. Node's HTTP/2 compatibility

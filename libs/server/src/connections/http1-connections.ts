@@ -21,7 +21,7 @@ export class Http1Connections {
    * {@link BUSY}. If the counter still has that value, no new request has arrived and the
    * connection is idle.
    */
-  readonly #readWhenIdle = new Map<Socket, number>();
+  readonly #bytesReadWhenIdle = new Map<Socket, number>();
   /** The number of pending responses on each socket. */
   readonly #responding = new Map<Socket, number>();
   #closing = false;
@@ -31,10 +31,10 @@ export class Http1Connections {
    * request have already arrived.
    */
   add(socket: Socket): void {
-    this.#readWhenIdle.set(socket, BUSY);
+    this.#bytesReadWhenIdle.set(socket, BUSY);
     this.#responding.set(socket, 0);
     socket.once("close", () => {
-      this.#readWhenIdle.delete(socket);
+      this.#bytesReadWhenIdle.delete(socket);
       this.#responding.delete(socket);
     });
   }
@@ -45,14 +45,14 @@ export class Http1Connections {
    */
   begin(socket: Socket, response: ServerResponse): void {
     this.#responding.set(socket, (this.#responding.get(socket) ?? 0) + 1);
-    this.#readWhenIdle.set(socket, BUSY);
+    this.#bytesReadWhenIdle.set(socket, BUSY);
     response.once("close", () => this.#onResponseClosed(socket));
   }
 
   /** Closes idle connections immediately, and busy connections as soon as they become idle. */
   close(): void {
     this.#closing = true;
-    for (const [socket, bytesRead] of this.#readWhenIdle) {
+    for (const [socket, bytesRead] of this.#bytesReadWhenIdle) {
       if (bytesRead === socket.bytesRead) socket.destroy();
       else if (this.#responding.get(socket) === 0) closeWhenSilent(socket);
     }
@@ -60,15 +60,15 @@ export class Http1Connections {
 
   /** Closes all connections, aborting pending requests. */
   destroy(): void {
-    for (const socket of this.#readWhenIdle.keys()) socket.destroy();
+    for (const socket of this.#bytesReadWhenIdle.keys()) socket.destroy();
   }
 
   #onResponseClosed(socket: Socket): void {
     const left = (this.#responding.get(socket) ?? 1) - 1;
-    if (!this.#readWhenIdle.has(socket)) return;
+    if (!this.#bytesReadWhenIdle.has(socket)) return;
     this.#responding.set(socket, left);
     if (left > 0) return;
-    this.#readWhenIdle.set(socket, socket.bytesRead);
+    this.#bytesReadWhenIdle.set(socket, socket.bytesRead);
     if (this.#closing) closeWhenSilent(socket.end());
   }
 }

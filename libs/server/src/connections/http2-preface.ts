@@ -32,21 +32,21 @@ export function sniffProtocol(
   onSettled: (protocol: Protocol | undefined) => void,
 ): void {
   let seen: Buffer = Buffer.alloc(0);
-  let lastChance: NodeJS.Immediate | undefined;
+  let pendingTimeout: NodeJS.Immediate | undefined;
   const settle = (protocol: Protocol | undefined): void => {
-    clearImmediate(lastChance);
+    clearImmediate(pendingTimeout);
     socket.off("readable", onReadable).off("timeout", onTimeout).setTimeout(0);
-    for (const event of GIVE_UP_EVENTS) socket.off(event, giveUp);
+    for (const event of FAILURE_EVENTS) socket.off(event, fail);
     onSettled(protocol);
   };
-  const giveUp = (): void => {
+  const fail = (): void => {
     settle(undefined);
     socket.destroy();
   };
   // After a pause of this process, Node runs timers before it reads sockets. The client may have
   // sent its request in time, so the event loop gets to read once more.
   const onTimeout = (): void => {
-    lastChance = setImmediate(giveUp);
+    pendingTimeout = setImmediate(fail);
   };
   const onReadable = (): void => {
     const chunk = socket.read() as Buffer | null;
@@ -58,8 +58,8 @@ export function sniffProtocol(
     socket.unshift(seen);
     settle(protocol);
   };
-  for (const event of GIVE_UP_EVENTS) socket.on(event, giveUp);
+  for (const event of FAILURE_EVENTS) socket.on(event, fail);
   socket.setTimeout(timeoutMs).once("timeout", onTimeout).on("readable", onReadable);
 }
 
-const GIVE_UP_EVENTS = ["error", "close", "end"] as const;
+const FAILURE_EVENTS = ["error", "close", "end"] as const;

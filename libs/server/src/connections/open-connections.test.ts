@@ -15,25 +15,25 @@ interface Caller {
 /** Every connection and every request takes one byte. */
 function limitedTo(capacity: Partial<ConnectionCapacity>) {
   const open = new OpenConnections({ maxConnections: Infinity, maxConnectionBytes: Infinity, ...capacity });
-  const cut: string[] = [];
+  const evicted: string[] = [];
   function connect(
     name: string,
     { fairnessKey = UNAUTHENTICATED, address = "a", state = "stalled" }: Caller = {},
   ) {
-    const connection = open.add(address, 1, () => cut.push(name));
+    const connection = open.add(address, 1, () => evicted.push(name));
     connection.establish(0);
     const request = (of: string): (() => void) =>
       connection.begin({
         fairnessKey: of,
         sizeBytes: 1,
         waitsForServer: () => state === "working",
-        cut: () => cut.push(`request of ${of}`),
+        evict: () => evicted.push(`request of ${of}`),
       });
     const end = request(fairnessKey);
     if (state === "idle") end();
     return { connection, request };
   }
-  return { open, connect, cut };
+  return { open, connect, evicted };
 }
 
 const times = (count: number, action: (index: number) => unknown): void =>
@@ -46,78 +46,78 @@ describe.each([
   it.each(["idle", "stalled", "working"] as const)(
     "%s unauthenticated clients displace only each other",
     (state) => {
-      const { connect, cut } = limitedTo(capacity);
+      const { connect, evicted } = limitedTo(capacity);
       times(30, () => connect("agent", { fairnessKey: "blue", state: "idle" }));
       times(200, (i) => connect("unauthenticated", { address: `${i}`, state }));
-      expect(new Set(cut)).toEqual(new Set(["unauthenticated"]));
+      expect(new Set(evicted)).toEqual(new Set(["unauthenticated"]));
     },
   );
 
   it.each(["idle", "stalled", "working"] as const)("a tenant's %s flood lets others in", (state) => {
-    const { connect, cut } = limitedTo(capacity);
+    const { connect, evicted } = limitedTo(capacity);
     times(5, () => connect("agent", { fairnessKey: "blue", state: "idle" }));
     times(100, () => connect("flood", { fairnessKey: "red", state }));
     connect("probe");
     times(100, () => connect("flood", { fairnessKey: "red", state }));
-    expect(new Set(cut)).toEqual(new Set(["flood"]));
+    expect(new Set(evicted)).toEqual(new Set(["flood"]));
   });
 
   it("a probe that waits for its response outlasts unauthenticated clients that hold connections", () => {
-    const { connect, cut } = limitedTo(capacity);
+    const { connect, evicted } = limitedTo(capacity);
     connect("probe", { state: "working" });
     times(100, (i) => connect("unauthenticated", { address: `${i}` }));
-    expect(new Set(cut)).toEqual(new Set(["unauthenticated"]));
+    expect(new Set(evicted)).toEqual(new Set(["unauthenticated"]));
   });
 
   it("one address doesn't displace the others", () => {
-    const { connect, cut } = limitedTo(capacity);
+    const { connect, evicted } = limitedTo(capacity);
     connect("probe", { address: "b" });
     times(60, () => connect("flood"));
-    expect(new Set(cut)).toEqual(new Set(["flood"]));
+    expect(new Set(evicted)).toEqual(new Set(["flood"]));
   });
 
   it("many addresses don't displace a new caller that holds more than each of them", () => {
-    const { connect, cut } = limitedTo(capacity);
+    const { connect, evicted } = limitedTo(capacity);
     times(100, (i) => connect("flood", { address: `${i}`, state: "idle" }));
     connect("probe");
     times(2, (i) => connect("flood", { address: `${i}`, state: "idle" }));
-    expect(new Set(cut)).toEqual(new Set(["flood"]));
+    expect(new Set(evicted)).toEqual(new Set(["flood"]));
   });
 });
 
 it("keeps the probes that pile up while the server is slow, however many unauthenticated clients come and go", () => {
-  const { connect, cut } = limitedTo({ maxConnectionBytes: 400 });
+  const { connect, evicted } = limitedTo({ maxConnectionBytes: 400 });
   times(5, () => connect("probe", { state: "working" }));
   times(2_000, (i) => connect("unauthenticated", { address: `${i}` }));
-  expect(new Set(cut)).toEqual(new Set(["unauthenticated"]));
+  expect(new Set(evicted)).toEqual(new Set(["unauthenticated"]));
 });
 
 it("gives unauthenticated clients a quarter of the memory, even if the rest is free", () => {
-  const { connect, cut } = limitedTo({ maxConnectionBytes: 80 });
+  const { connect, evicted } = limitedTo({ maxConnectionBytes: 80 });
   times(11, (i) => connect(`${i}`));
-  expect(cut).toEqual(["0"]);
+  expect(evicted).toEqual(["0"]);
 });
 
 it("lends half of the memory to unfinished handshakes, until somebody else needs it", () => {
-  const { open, connect, cut } = limitedTo({ maxConnectionBytes: 80 });
-  times(41, (i) => open.add("a", 1, () => cut.push(`${i}`)));
-  expect(cut).toEqual(["0"]);
+  const { open, connect, evicted } = limitedTo({ maxConnectionBytes: 80 });
+  times(41, (i) => open.add("a", 1, () => evicted.push(`${i}`)));
+  expect(evicted).toEqual(["0"]);
   times(21, () => connect("agent", { fairnessKey: "blue" }));
-  expect(cut).toEqual(["0", "1", "2"]);
+  expect(evicted).toEqual(["0", "1", "2"]);
 });
 
-it("cuts a tenant's idle connections, then stalled ones, and last those that wait for us", () => {
-  const { connect, cut } = limitedTo({ maxConnections: 4 });
+it("evicts a tenant's idle connections, then stalled ones, and last those that wait for us", () => {
+  const { connect, evicted } = limitedTo({ maxConnections: 4 });
   for (const state of ["working", "stalled", "idle"] as const) connect(state, { fairnessKey: "red", state });
   times(3, () => connect("new", { fairnessKey: "red", state: "working" }));
-  expect(cut).toEqual(["idle", "stalled"]);
+  expect(evicted).toEqual(["idle", "stalled"]);
 });
 
-it.each([UNAUTHENTICATED, "red"])("cuts only the requests of %s on a proxy's connection", (fairnessKey) => {
-  const { connect, cut } = limitedTo({ maxConnectionBytes: 80 });
+it.each([UNAUTHENTICATED, "red"])("evicts only the requests of %s on a proxy's connection", (fairnessKey) => {
+  const { connect, evicted } = limitedTo({ maxConnectionBytes: 80 });
   const { request } = connect("proxy", { fairnessKey: "blue" });
   times(100, () => request(fairnessKey));
-  expect(new Set(cut)).toEqual(new Set([`request of ${fairnessKey}`]));
+  expect(new Set(evicted)).toEqual(new Set([`request of ${fairnessKey}`]));
 });
 
 it("stays within its limits, and frees everything that ends", () => {
@@ -128,7 +128,7 @@ it("stays within its limits, and frees everything that ends", () => {
     moreBytes: fc.nat(20),
   });
   const property = fc.property(fc.array(step, { minLength: 10 }), (steps) => {
-    const { connect, cut } = limitedTo({ maxConnections: 5, maxConnectionBytes: 40 });
+    const { connect, evicted } = limitedTo({ maxConnections: 5, maxConnectionBytes: 40 });
     const all = steps.map(({ later, moreBytes, ...first }) => {
       const { connection, request } = connect("old", first);
       connection.grow(moreBytes);
@@ -138,7 +138,7 @@ it("stays within its limits, and frees everything that ends", () => {
     expect(all.filter(({ isOpen }) => isOpen).length).toBeLessThanOrEqual(5);
     for (const connection of all) connection.end();
     times(5, () => connect("new"));
-    expect(cut).not.toContain("new");
+    expect(evicted).not.toContain("new");
   });
   fc.assert(property);
 });

@@ -5,8 +5,8 @@
  * Everything is charged to a fairness key, usually a tenant. A connection belongs to
  * {@link UNAUTHENTICATED} until a request on it authenticates. A request has its own fairness key,
  * because a proxy sends those of many callers over one connection. Nobody is rejected at a limit,
- * since we cannot know who is calling before we have let them in. Instead, we cut (forcibly close)
- * something that is already open.
+ * since we cannot know who is calling before we have let them in. Instead, we evict (forcibly
+ * close) something that is already open.
  */
 import { ResourcePool } from "@hearth/runtime";
 
@@ -40,24 +40,24 @@ export interface OpenRequest {
   /** Returns true while the client has done its part, and the response has not begun. */
   readonly waitsForServer: () => boolean;
   /** Ends the request, and its connection only if the protocol has no other way. */
-  readonly cut: () => void;
+  readonly evict: () => void;
 }
 
 export interface OpenConnection {
-  /** False once the connection has been cut or has closed. */
+  /** False once the connection has been evicted or has closed. */
   readonly isOpen: boolean;
   /** Reports that the client has begun to speak HTTP, for which we need `bytes` more. */
   establish(bytes: number): void;
   /** Counts more memory for the connection, or less if `bytes` is negative. */
   readonly grow: (bytes: number) => void;
-  /** Counts a request until the returned function is called. That may cut the request at once. */
+  /** Counts a request until the returned function is called. That may evict the request at once. */
   begin(request: OpenRequest): () => void;
   /** Reports that the connection has closed. */
   readonly end: () => void;
 }
 
-/** Says who lost a connection or a request, and to which limit. */
-export interface Cut {
+/** Says whose connection or request was evicted, and because of which limit. */
+export interface Eviction {
   readonly fairnessKey: string;
   readonly limit: "count" | "memory";
 }
@@ -69,7 +69,7 @@ interface Entry {
   readonly request: OpenRequest | undefined;
   fairnessKey: string;
   sizeBytes: number;
-  /** When the entry was last given to its fairness key, in ticks. */
+  /** When the entry was last given to its fairness key, as a value of `#tick`. */
   sinceTick: number;
 }
 
@@ -77,11 +77,11 @@ interface Connection {
   readonly address: string;
   readonly fairnessKey: () => string;
   readonly requests: Set<Entry>;
-  readonly cut: () => void;
+  readonly evict: () => void;
   readonly end: () => void;
 }
 
-/** Tracks open connections and requests, and cuts some of them when a limit is exceeded. */
+/** Tracks open connections and requests, and evicts some of them when a limit is exceeded. */
 export class OpenConnections {
   readonly #counts: ResourcePool;
   readonly #bytes: ResourcePool;
@@ -90,14 +90,14 @@ export class OpenConnections {
     string,
     { readonly entries: Set<Entry>; readonly byAddress: ResourcePool }
   >();
-  readonly #onCut: (cut: Cut) => void;
+  readonly #onEviction: (eviction: Eviction) => void;
   /** The clock for ages. It counts added entries, not time, since only they displace others. */
   #tick = 0;
 
-  constructor(capacity: ConnectionCapacity, onCut: (cut: Cut) => void = () => undefined) {
+  constructor(capacity: ConnectionCapacity, onEviction: (eviction: Eviction) => void = () => undefined) {
     this.#counts = new ResourcePool({ capacity: capacity.maxConnections });
     this.#bytes = new ResourcePool({ capacity: capacity.maxConnectionBytes });
-    this.#onCut = onCut;
+    this.#onEviction = onEviction;
   }
 
   /** The most memory that unauthenticated clients may use. */
@@ -105,8 +105,8 @@ export class OpenConnections {
     return this.#bytes.capacity * MAX_UNAUTHENTICATED_FRACTION;
   }
 
-  /** Counts a new connection, and makes room for it. `cut` must close it at once. */
-  add(address: string, sizeBytes: number, cut: () => void): OpenConnection {
+  /** Counts a new connection, and makes room for it. `evict` must close it at once. */
+  add(address: string, sizeBytes: number, evict: () => void): OpenConnection {
     const end = (): void => {
       handle.isOpen = false;
       for (const entry of [own, ...connection.requests]) this.#remove(entry);
@@ -115,7 +115,7 @@ export class OpenConnections {
       address,
       fairnessKey: () => own.fairnessKey,
       requests: new Set(),
-      cut,
+      evict,
       end,
     };
     const own: Entry = {
@@ -186,37 +186,37 @@ export class OpenConnections {
   }
 
   #enforceLimits(): void {
-    for (let cut = this.#nextCut(); cut; cut = this.#nextCut()) {
-      const entry = this.#leastImportant(cut);
+    for (let eviction = this.#nextEviction(); eviction; eviction = this.#nextEviction()) {
+      const entry = this.#leastImportant(eviction);
       const { connection, request } = entry;
       if (request && isShared(entry)) {
         this.#remove(entry);
-        request.cut();
+        request.evict();
       } else {
         connection.end();
-        connection.cut();
+        connection.evict();
       }
-      this.#onCut(cut);
+      this.#onEviction(eviction);
     }
   }
 
-  #nextCut(): Cut | undefined {
+  #nextEviction(): Eviction | undefined {
     if (this.#bytes.usedBy(UNAUTHENTICATED) > this.maxUnauthenticatedBytes)
       return { fairnessKey: UNAUTHENTICATED, limit: "memory" };
     if (this.#bytes.usedBy(NEW_CONNECTIONS) > this.#bytes.capacity * MAX_NEW_CONNECTIONS_FRACTION)
       return { fairnessKey: NEW_CONNECTIONS, limit: "memory" };
-    if (this.#bytes.isOverCapacity) return { fairnessKey: loserOf(this.#bytes), limit: "memory" };
-    if (this.#counts.isOverCapacity) return { fairnessKey: loserOf(this.#counts), limit: "count" };
+    if (this.#bytes.isOverCapacity) return { fairnessKey: victimOf(this.#bytes), limit: "memory" };
+    if (this.#counts.isOverCapacity) return { fairnessKey: victimOf(this.#counts), limit: "count" };
     return undefined;
   }
 
   /**
-   * Chooses the entry to cut by its age, multiplied by the bytes that its key uses from the same
+   * Chooses the entry to evict by its age, multiplied by the bytes that its key uses from the same
    * address. Age alone would let one address displace all others. Size alone would let a caller
    * with many addresses displace every busy client on arrival. Requests that wait for our response
-   * are cut last, the newest of them first.
+   * are evicted last, the newest of them first.
    */
-  #leastImportant({ fairnessKey, limit }: Cut): Entry {
+  #leastImportant({ fairnessKey, limit }: Eviction): Entry {
     const { entries, byAddress } = this.#fairnessKeys.get(fairnessKey)!;
     let found: Entry | undefined;
     let highest = -1;
@@ -233,10 +233,10 @@ export class OpenConnections {
 }
 
 /**
- * Unauthenticated and new connections lose first, down to their floor. Then the key that uses the
- * most loses.
+ * Returns the key to evict from. Unauthenticated and new connections come first, down to their
+ * minimum, and then the key that uses the most.
  */
-function loserOf(pool: ResourcePool): string {
+function victimOf(pool: ResourcePool): string {
   const [unauthenticated, newConnections] = [pool.usedBy(UNAUTHENTICATED), pool.usedBy(NEW_CONNECTIONS)];
   if (unauthenticated + newConnections <= Math.ceil(pool.capacity * MIN_UNAUTHENTICATED_FRACTION))
     return pool.largest(UNAUTHENTICATED_KEYS)!;
@@ -257,16 +257,16 @@ function isShared({ fairnessKey, connection }: Entry): boolean {
  * its age is 12. It must still age a little, or a flood of probes would displace every agent that
  * has just connected.
  */
-function ageOf(entry: Entry, ticks: number, limit: Cut["limit"]): number {
+function ageOf(entry: Entry, ticks: number, limit: Eviction["limit"]): number {
   if (!UNAUTHENTICATED_KEYS.includes(entry.fairnessKey)) return ticks * agingOf(entry, limit);
   const [only, other] = entry.connection.requests;
   return !other && only?.request!.waitsForServer() ? Math.log2(1 + ticks) : ticks;
 }
 
-function agingOf({ request, connection }: Entry, limit: Cut["limit"]): number {
+function agingOf({ request, connection }: Entry, limit: Eviction["limit"]): number {
   if (request) return request.waitsForServer() ? 0 : 1;
   if (connection.requests.size === 0) return IDLE_AGING;
-  // A busy connection gives up memory through its requests, which may have other fairness keys.
+  // A busy connection frees memory through its requests, which may have other fairness keys.
   if (limit === "memory") return 0;
   return [...connection.requests].every((entry) => entry.request!.waitsForServer()) ? 0 : 1;
 }

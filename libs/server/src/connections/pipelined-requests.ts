@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 
 import { yieldToEventLoop } from "@hearth/runtime";
 
-import { freePart } from "../limits/body-parts.ts";
+import { freeChunk } from "../limits/body-chunks.ts";
 import { READ_BYTES } from "../limits/unread-requests.ts";
 
 /** The byte sequence that ends the headers of a request. It also ends a chunked body. */
@@ -95,11 +95,11 @@ class Pipeline {
     this.#hasMore = rest.length > 0;
     if (this.#hasMore) socket.pause().unshift(rest);
     // We can free the buffer, because Node's parser copies the body bytes that it passes on.
-    else if (this.#bodyBytesLeft > 0) freePart(bytes);
+    else if (this.#bodyBytesLeft > 0) freeChunk(bytes);
     // A paused socket fills up to two buffers. Within a body, `UnreadRequests` counts them.
-    const heldBytes = this.#hasMore && this.#bodyBytesLeft === 0 ? 2 * READ_BYTES : 0;
-    if (heldBytes !== this.#countedBytes) this.#count(heldBytes - this.#countedBytes);
-    this.#countedBytes = heldBytes;
+    const usedBytes = this.#hasMore && this.#bodyBytesLeft === 0 ? 2 * READ_BYTES : 0;
+    if (usedBytes !== this.#countedBytes) this.#count(usedBytes - this.#countedBytes);
+    this.#countedBytes = usedBytes;
   }
 
   begin(request: IncomingMessage, response: ServerResponse): void {

@@ -54,20 +54,20 @@ export class TlsAcceptor {
     const key = addressesOf(socket);
     // An inactivity timeout is not enough, because a client could send an occasional byte.
     const limit = deadline(this.#timeoutMs, systemClock);
-    const cut = (): void => void socket.destroy();
+    const close = (): void => void socket.destroy();
     const succeed = (secure: TLSSocket): void => {
       forget();
       onSecure(secure);
     };
     const forget = (): void => {
-      limit.signal.removeEventListener("abort", cut);
+      limit.signal.removeEventListener("abort", close);
       limit[Symbol.dispose]();
       if (this.#pending.get(key) === succeed) this.#pending.delete(key);
     };
-    limit.signal.addEventListener("abort", cut);
+    limit.signal.addEventListener("abort", close);
     this.#pending.set(key, succeed);
     socket.allowHalfOpen = false;
-    socket.on("error", cut).once("close", forget);
+    socket.on("error", close).once("close", forget);
     socket.once("readable", () => this.#onFirstBytes(socket));
   }
 
@@ -90,8 +90,8 @@ export class TlsAcceptor {
   #onSecure(socket: TLSSocket): void {
     const succeed = this.#pending.get(addressesOf(socket));
     // If certificates are optional, Node also lets a client with an invalid one through.
-    const isImpostor = !socket.authorized && socket.getPeerX509Certificate() !== undefined;
-    if (succeed === undefined || isImpostor || this.#source.admits?.(socket) === false) {
+    const hasInvalidCertificate = !socket.authorized && socket.getPeerX509Certificate() !== undefined;
+    if (succeed === undefined || hasInvalidCertificate || this.#source.admits?.(socket) === false) {
       socket.destroy();
       return;
     }

@@ -14,19 +14,19 @@ const CHUNK_BYTES = 512;
  * needs its body reads it at once.
  */
 export class UnreadBodies {
-  readonly #held: ResourcePool<ServerHttp2Stream>;
+  readonly #used: ResourcePool<ServerHttp2Stream>;
 
   constructor(maxBytes: number) {
-    this.#held = new ResourcePool({ capacity: maxBytes });
+    this.#used = new ResourcePool({ capacity: maxBytes });
   }
 
   /** Node reports data only when it is read, so we watch it being pushed into the stream. */
-  follow(stream: ServerHttp2Stream): void {
+  track(stream: ServerHttp2Stream): void {
     const push = stream.push.bind(stream);
     let lastBuffer: ArrayBufferLike | undefined;
     stream.push = (chunk: Buffer | null) => {
       if (stream.readableLength === 0) {
-        this.#held.set(stream, 0);
+        this.#used.set(stream, 0);
         lastBuffer = undefined;
       }
       const wantsMore = push(chunk);
@@ -34,17 +34,17 @@ export class UnreadBodies {
       // A chunk is a view of one read from the socket, and keeps all of that in memory.
       const sizeBytes = CHUNK_BYTES + (chunk.buffer === lastBuffer ? 0 : chunk.buffer.byteLength);
       lastBuffer = chunk.buffer;
-      this.#hold(stream, sizeBytes);
+      this.#charge(stream, sizeBytes);
       return wantsMore;
     };
-    for (const event of ["end", "close"]) stream.once(event, () => this.#held.set(stream, 0));
+    for (const event of ["end", "close"]) stream.once(event, () => this.#used.set(stream, 0));
   }
 
-  #hold(stream: ServerHttp2Stream, sizeBytes: number): void {
-    this.#held.add(stream, sizeBytes);
-    while (this.#held.isOverCapacity) {
-      const oldest = this.#held.oldest()!;
-      this.#held.set(oldest, 0);
+  #charge(stream: ServerHttp2Stream, sizeBytes: number): void {
+    this.#used.add(stream, sizeBytes);
+    while (this.#used.isOverCapacity) {
+      const oldest = this.#used.oldest()!;
+      this.#used.set(oldest, 0);
       if (oldest.readableLength === 0) continue;
       // This code tells the client that it is safe to send the request again.
       oldest.on("error", () => undefined).close(constants.NGHTTP2_REFUSED_STREAM);

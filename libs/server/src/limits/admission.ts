@@ -28,12 +28,12 @@ export function admission(memory: RequestMemory | undefined, maxUnreadBytes = 0)
     const schedule = (): void =>
       (isProbe(request) ? probeScheduler : scheduler).add(request, response, tenant, () => {
         hasBegun = true;
-        unread.release(request);
+        unread.resume(request);
         begin();
       });
     if (memory) memory.admit(request, response, tenant, schedule);
     else schedule();
-    if (!hasBegun) unread.hold(request);
+    if (!hasBegun) unread.pause(request);
   };
 }
 

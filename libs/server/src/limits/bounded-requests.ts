@@ -20,9 +20,9 @@ import {
 } from "@hearth/rpc";
 import { fairnessKeyOf } from "@hearth/tenancy";
 
-import { BodyParts } from "./body-parts.ts";
+import { BodyChunks } from "./body-chunks.ts";
 import { decodeMessage } from "./decode-message.ts";
-import { requireQuickBinary, requireQuickJson, SMALL_BYTES } from "./message-bounds.ts";
+import { checkBinaryDecodeCost, checkJsonDecodeCost, SMALL_BYTES } from "./message-bounds.ts";
 import { tooLarge } from "./read-body.ts";
 import { countBody } from "./request-memory.ts";
 
@@ -140,7 +140,7 @@ class BoundedCall {
    * header and makes up the whole body.
    */
   async *content(): AsyncGenerator<Uint8Array> {
-    yield await withConnectErrors(async () => this.#open(await this.#receive(), this.#call.isGzip));
+    yield await withConnectErrors(async () => this.#unpack(await this.#receive(), this.#call.isGzip));
   }
 
   /** Yields the request message for a gRPC call, including the message header. */
@@ -161,25 +161,25 @@ class BoundedCall {
       return;
     }
     const isGzip = this.#call.isGzip && (received[0]! & IS_COMPRESSED) !== 0;
-    const opened = await withConnectErrors(() => this.#open(content, isGzip));
+    const unpacked = await withConnectErrors(() => this.#unpack(content, isGzip));
     const envelope = new DataView(new ArrayBuffer(ENVELOPE_BYTES));
     envelope.setUint8(0, isGzip ? received[0]! & ~IS_COMPRESSED : received[0]!);
-    envelope.setUint32(1, opened.length);
+    envelope.setUint32(1, unpacked.length);
     yield new Uint8Array(envelope.buffer);
-    yield opened;
+    yield unpacked;
   }
 
   async #receive(): Promise<Uint8Array> {
     const { body, announcedBytes } = this.#call;
     const maxBytes = this.#bounds.readMaxBytes + ENVELOPE_BYTES;
     if (announcedBytes > maxBytes) throw tooLarge(announcedBytes, maxBytes);
-    const parts = new BodyParts();
-    for await (const part of body) {
-      this.#count(part.length);
-      parts.add(part);
-      if (parts.sizeBytes > maxBytes) throw tooLarge(parts.sizeBytes, maxBytes);
+    const chunks = new BodyChunks();
+    for await (const chunk of body) {
+      this.#count(chunk.length);
+      chunks.add(chunk);
+      if (chunks.sizeBytes > maxBytes) throw tooLarge(chunks.sizeBytes, maxBytes);
     }
-    return parts.join();
+    return chunks.join();
   }
 
   /**
@@ -196,7 +196,7 @@ class BoundedCall {
    * Decompresses and checks a message. Returns the bytes to hand to Connect, which are just an
    * empty placeholder if we have already decoded the message ourselves.
    */
-  async #open(received: Uint8Array, isGzip: boolean): Promise<Uint8Array> {
+  async #unpack(received: Uint8Array, isGzip: boolean): Promise<Uint8Array> {
     const { readMaxBytes, maxFields, jsonToBinary } = this.#bounds;
     // Reserve the memory before decompressing. Otherwise, several concurrent requests could
     // together exceed the memory limit.
@@ -208,13 +208,13 @@ class BoundedCall {
     const tenant = fairnessKeyOf(contextValues.get(tenantsKey));
     if (!isJson) return this.#decode(content);
     if (jsonToBinary) return this.#decode(await jsonToBinary(content, tenant, signal, this.#handler.method));
-    requireQuickJson(content, maxFields);
+    checkJsonDecodeCost(content, maxFields);
     return content;
   }
 
   #decode(bytes: Uint8Array): Uint8Array {
     const { input } = this.#handler.method;
-    requireQuickBinary(input, bytes, this.#bounds.maxFields);
+    checkBinaryDecodeCost(input, bytes, this.#bounds.maxFields);
     this.#call.contextValues.set(receivedMessageKey, { message: decodeMessage(input, bytes), bytes });
     return this.#call.isJson ? EMPTY_JSON : new Uint8Array(0);
   }

@@ -41,7 +41,7 @@ describe("ResponseMemory", () => {
       const [tenant = "", kib, fate] = step.split(":");
       const request = new IncomingMessage(new Socket());
       const response = Object.assign(new EventEmitter(), { destroy: () => cut.push(step) });
-      memory.follow(request, response as unknown as ServerResponse, tenant);
+      memory.track(request, response as unknown as ServerResponse, tenant);
       if (fate === "gone") response.emit("close");
       countResponse(request, Number(kib) * KIB);
       if (fate === "read") response.emit("close");

@@ -34,7 +34,7 @@ export const SMALL_BYTES = 32 * 1024;
  *
  * @throws {InvalidArgumentError} if the message has more than `maxFields` fields.
  */
-export function requireQuickBinary(schema: DescMessage, bytes: Uint8Array, maxFields: number): void {
+export function checkBinaryDecodeCost(schema: DescMessage, bytes: Uint8Array, maxFields: number): void {
   if (bytes.length <= SMALL_BYTES) return;
   if (countFields(schema, bytes, maxFields) > maxFields) throw tooManyFields(maxFields);
 }
@@ -45,7 +45,7 @@ export function requireQuickBinary(schema: DescMessage, bytes: Uint8Array, maxFi
  * @throws {InvalidArgumentError} if the message is too large, has more than roughly `maxFields`
  *   values, or contains an extremely long number.
  */
-export function requireQuickJson(bytes: Uint8Array, maxFields: number): void {
+export function checkJsonDecodeCost(bytes: Uint8Array, maxFields: number): void {
   if (bytes.length > MAX_JSON_BYTES) {
     throw new InvalidArgumentError({
       reason: "invalid_request",

@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 
 import { CanceledError, ResourceExhaustedError } from "@hearth/errors";
 
-import { BodyParts, freePart } from "./body-parts.ts";
+import { BodyChunks, freeChunk } from "./body-chunks.ts";
 import { countBody } from "./request-memory.ts";
 
 /**
@@ -22,36 +22,37 @@ export async function readBody(
   const announcedBytes = Number(request.headers["content-length"] ?? 0);
   if (announcedBytes > maxBytes) throw createSizeError(announcedBytes, maxBytes);
   return new Promise((resolve, reject) => {
-    // The parts of an HTTP/2 body belong to the connection's read buffer, so we must not free them.
-    const ownsParts = request.httpVersionMajor === 1;
-    const parts = new BodyParts(ownsParts ? announcedBytes : 0);
+    // The chunks of an HTTP/2 body belong to the connection's read buffer, so we must not free
+    // them.
+    const ownsChunks = request.httpVersionMajor === 1;
+    const chunks = new BodyChunks(ownsChunks ? announcedBytes : 0);
     let hasFailed = false;
     let hasEnded = false;
-    const cut = (error?: Error): void => {
+    const onDisconnect = (error?: Error): void => {
       if (!hasEnded) reject(new CanceledError("the client disconnected", { cause: error }));
     };
     request.on("data", (chunk: Buffer) => {
-      if (hasFailed) return ownsParts ? freePart(chunk) : undefined;
+      if (hasFailed) return ownsChunks ? freeChunk(chunk) : undefined;
       try {
-        const sizeBytes = parts.sizeBytes + chunk.length;
+        const sizeBytes = chunks.sizeBytes + chunk.length;
         if (sizeBytes > maxBytes) throw createSizeError(sizeBytes, maxBytes);
         countBody(request, chunk.length);
-        parts.add(chunk);
+        chunks.add(chunk);
       } catch (error) {
         hasFailed = true;
-        parts.discard();
+        chunks.discard();
         reject(error);
       }
     });
     request.once("end", () => {
       hasEnded = true;
-      if (!hasFailed) resolve(parts.join());
+      if (!hasFailed) resolve(chunks.join());
     });
-    request.once("error", cut);
+    request.once("error", onDisconnect);
     // Listen for `close` too, because no `error` event is emitted when the server itself closes the
     // connection.
-    request.once("close", cut);
-    if (request.destroyed) cut();
+    request.once("close", onDisconnect);
+    if (request.destroyed) onDisconnect();
   });
 }
 

@@ -130,9 +130,9 @@ it("leaves waiting bodies in their sockets, and closes the connections that are 
   const unread = new UnreadRequests(4 * READ_BYTES);
   const memory = new RequestMemory(0, { clock: new ManualClock() });
   const requests = [MIB, 1000, MIB, MIB, MIB].map((bodyBytes) => requestOf(memory, "a", bodyBytes).request);
-  for (const request of requests.slice(0, 4)) unread.hold(request);
-  unread.release(requests[0]!);
-  unread.hold(requests[4]!);
+  for (const request of requests.slice(0, 4)) unread.pause(request);
+  unread.resume(requests[0]!);
+  unread.pause(requests[4]!);
   const states = requests.map(({ socket }) =>
     socket.destroyed ? "closed" : socket.isPaused() ? "held" : "read",
   );

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import { type Clock, FairQueue, ResourcePool } from "@hearth/runtime";
 
-import { holdableBytes, READ_BYTES } from "./unread-requests.ts";
+import { deferrableBodyBytes, READ_BYTES } from "./unread-requests.ts";
 
 /** The fraction of the memory limit that a single tenant may use. */
 const MAX_TENANT_FRACTION = 0.5;
@@ -15,7 +15,7 @@ const RESERVED_FRACTION = 0.25;
 /** A tenant counts as small while it uses no more than this fraction of the memory limit. */
 const SMALL_TENANT_FRACTION = 1 / 32;
 /** We start to read a body only if usage stays below this fraction, leaving it room to grow. */
-const READING_FRACTION = 0.5;
+const START_READ_FRACTION = 0.5;
 
 /**
  * Estimates of the memory that one request needs are capped at this fraction of the limit. A very
@@ -24,7 +24,7 @@ const READING_FRACTION = 0.5;
 const MAX_ESTIMATED_FRACTION = 1 / 8;
 
 /** However large the largest request is, the rest together may use this fraction of the limit. */
-const BESIDE_LARGEST_FRACTION = 1 / 8;
+const MIN_OTHERS_FRACTION = 1 / 8;
 
 /** What a waiting request holds in the buffers of Node and of the kernel. */
 const SOCKET_BYTES = 3 * READ_BYTES;
@@ -34,16 +34,17 @@ const WAITING_FRACTION = 0.5;
 const EXPECTED_GROWTH = 6;
 /** How long we keep the expected memory free. After that, a slow sender holds only what it sent. */
 export const RESERVATION_MS = 1_000;
-/** The longest wait for memory. Clients give up after about twice this time. */
+/** The longest wait for memory. Clients time out after about twice this time. */
 export const MAX_WAIT_MS = 5_000;
 
+/** The memory accounting of one request. */
 interface Account {
   /** The tenant. */
   readonly fairnessKey: string;
   readonly expectedBytes: number;
   readonly begin: () => void;
   /** The bytes that are in memory. */
-  heldBytes: number;
+  usedBytes: number;
   /** The bytes that are expected in addition. */
   reservedBytes: number;
   /** The fraction of the limit beyond which the request is rejected. */
@@ -68,7 +69,7 @@ interface Account {
 export class RequestMemory {
   readonly #maxBytes: number;
   readonly #clock: Clock;
-  readonly #held = new ResourcePool();
+  readonly #used = new ResourcePool();
   readonly #reserved = new ResourcePool();
   /** Counts the requests in `#waiting`. */
   readonly #waitCounts: ResourcePool;
@@ -88,7 +89,7 @@ export class RequestMemory {
 
   /** The memory that all requests hold. */
   get bytes(): number {
-    return this.#held.total;
+    return this.#used.total;
   }
 
   /**
@@ -98,13 +99,13 @@ export class RequestMemory {
    * @param tenant - the name that the request is charged to (see `fairnessKeyOf`).
    */
   admit(request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void): void {
-    const bodyBytes = holdableBytes(request);
+    const bodyBytes = deferrableBodyBytes(request);
     const expectedBytes = bodyBytes > SOCKET_BYTES ? this.#capped(bodyBytes * EXPECTED_GROWTH) : 0;
     const account = {
       fairnessKey: tenant,
       expectedBytes,
       begin,
-      heldBytes: 0,
+      usedBytes: 0,
       reservedBytes: 0,
       fraction: 1,
       untilMs: 0,
@@ -124,29 +125,33 @@ export class RequestMemory {
 
   /** Charges `bytes` to the request, or throws if that would exceed a limit. */
   #take(account: Account, bytes: number): void {
-    const ofTenant = this.#held.usedBy(account.fairnessKey) + bytes;
-    const all = this.#held.total + bytes;
-    const own = account.heldBytes + bytes;
-    const limits = limitsFor(ofTenant, this.#maxBytes * account.fraction);
-    const isOver = (ofTenant > own && ofTenant > limits.maxOfTenant) || all > limits.maxOfAll;
-    const largestBytes = Math.max(own, this.#largest?.heldBytes ?? 0);
-    const maxBesideBytes = account.fraction === 1 ? this.#maxBytes * BESIDE_LARGEST_FRACTION : 0;
-    if (isOver && all - largestBytes > maxBesideBytes) throw tooMuch({ ofTenant, all, ...limits });
+    const tenantBytes = this.#used.usedBy(account.fairnessKey) + bytes;
+    const all = this.#used.total + bytes;
+    const own = account.usedBytes + bytes;
+    const limits = limitsFor(tenantBytes, this.#maxBytes * account.fraction);
+    const isOver = (tenantBytes > own && tenantBytes > limits.maxTenantBytes) || all > limits.maxTotalBytes;
+    const largestBytes = Math.max(own, this.#largest?.usedBytes ?? 0);
+    const maxOthersBytes = account.fraction === 1 ? this.#maxBytes * MIN_OTHERS_FRACTION : 0;
+    if (isOver && all - largestBytes > maxOthersBytes)
+      throw memoryLimitError({ tenantBytes, all, ...limits });
     if (own === largestBytes) this.#largest = account;
-    account.heldBytes = own;
-    this.#held.add(account.fairnessKey, bytes);
+    account.usedBytes = own;
+    this.#used.add(account.fairnessKey, bytes);
     this.#addReserved(account, -Math.min(bytes, account.reservedBytes));
   }
 
   #hasCapacityFor({ fairnessKey, expectedBytes }: Account): boolean {
-    const ofTenant = this.#held.usedBy(fairnessKey) + this.#reserved.usedBy(fairnessKey);
-    const all = this.#held.total + this.#reserved.total;
-    const besideBytes = all + expectedBytes - (this.#largest?.heldBytes ?? 0);
-    if (besideBytes < this.#maxBytes * BESIDE_LARGEST_FRACTION) return true;
-    const { maxOfTenant, maxOfAll } = limitsFor(ofTenant + expectedBytes, this.#maxBytes * READING_FRACTION);
+    const tenantBytes = this.#used.usedBy(fairnessKey) + this.#reserved.usedBy(fairnessKey);
+    const all = this.#used.total + this.#reserved.total;
+    const othersBytes = all + expectedBytes - (this.#largest?.usedBytes ?? 0);
+    if (othersBytes < this.#maxBytes * MIN_OTHERS_FRACTION) return true;
+    const { maxTenantBytes, maxTotalBytes } = limitsFor(
+      tenantBytes + expectedBytes,
+      this.#maxBytes * START_READ_FRACTION,
+    );
     return (
-      (ofTenant === 0 || ofTenant + expectedBytes <= maxOfTenant) &&
-      (all === 0 || all + expectedBytes <= maxOfAll)
+      (tenantBytes === 0 || tenantBytes + expectedBytes <= maxTenantBytes) &&
+      (all === 0 || all + expectedBytes <= maxTotalBytes)
     );
   }
 
@@ -164,13 +169,13 @@ export class RequestMemory {
 
   #end(account: Account): void {
     if (this.#largest === account) this.#largest = undefined;
-    this.#endClaim(account);
-    this.#held.add(account.fairnessKey, -account.heldBytes);
+    this.#endWaitOrReservation(account);
+    this.#used.add(account.fairnessKey, -account.usedBytes);
     this.#beginWaiting();
   }
 
   /** Ends the account's wait or its reservation, and returns whether it was waiting. */
-  #endClaim(account: Account): boolean {
+  #endWaitOrReservation(account: Account): boolean {
     if (!this.#timed.delete(account)) return false;
     this.#addReserved(account, -account.reservedBytes);
     const wasWaiting = this.#waiting.drop(account);
@@ -201,7 +206,7 @@ export class RequestMemory {
       await this.#clock.sleep(RESERVATION_MS / 4);
       const nowMs = this.#clock.monotonicMs();
       for (const account of [...this.#timed].filter(({ untilMs }) => untilMs <= nowMs)) {
-        const hasWaited = this.#endClaim(account);
+        const hasWaited = this.#endWaitOrReservation(account);
         if (hasWaited) beginWithoutReservation(account);
       }
       this.#beginWaiting();
@@ -237,28 +242,28 @@ export function countWork(request: IncomingMessage, bytes: number): void {
 
 /** Starts a request under a lower limit, so that those with a reservation have room to finish. */
 function beginWithoutReservation(account: Account): void {
-  account.fraction = READING_FRACTION;
+  account.fraction = START_READ_FRACTION;
   account.begin();
 }
 
-/** Returns the limits for a tenant that uses `ofTenant` bytes. */
-function limitsFor(ofTenant: number, maxBytes: number): { maxOfTenant: number; maxOfAll: number } {
-  const isSmall = ofTenant <= maxBytes * SMALL_TENANT_FRACTION;
+/** Returns the limits for a tenant that uses `tenantBytes` bytes. */
+function limitsFor(tenantBytes: number, maxBytes: number): { maxTenantBytes: number; maxTotalBytes: number } {
+  const isSmall = tenantBytes <= maxBytes * SMALL_TENANT_FRACTION;
   return {
-    maxOfTenant: maxBytes * MAX_TENANT_FRACTION,
-    maxOfAll: isSmall ? maxBytes : maxBytes * (1 - RESERVED_FRACTION),
+    maxTenantBytes: maxBytes * MAX_TENANT_FRACTION,
+    maxTotalBytes: isSmall ? maxBytes : maxBytes * (1 - RESERVED_FRACTION),
   };
 }
 
-function tooMuch(
-  bytes: Record<"ofTenant" | "maxOfTenant" | "all" | "maxOfAll", number>,
+function memoryLimitError(
+  bytes: Record<"tenantBytes" | "maxTenantBytes" | "all" | "maxTotalBytes", number>,
 ): ResourceExhaustedError {
   return new ResourceExhaustedError(
     {
       reason: "overloaded",
       problem:
-        `too many large requests at once: tenant_bytes=${bytes.ofTenant} tenant_limit_bytes=${bytes.maxOfTenant} ` +
-        `all_bytes=${bytes.all} limit_bytes=${bytes.maxOfAll}`,
+        `too many large requests at once: tenant_bytes=${bytes.tenantBytes} tenant_limit_bytes=${bytes.maxTenantBytes} ` +
+        `all_bytes=${bytes.all} limit_bytes=${bytes.maxTotalBytes}`,
       setting: "-server.max-request-memory",
       remedy: "retry, or raise -server.max-request-memory",
     },

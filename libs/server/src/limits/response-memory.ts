@@ -23,18 +23,18 @@ type Response = ServerResponse | Http2ServerResponse;
  */
 export class ResponseMemory {
   readonly #bytes: ResourcePool;
-  readonly #onCut: () => void;
+  readonly #onEviction: () => void;
   /** The size of each response that waits for a tenant's clients, oldest first. */
   readonly #waiting = new Map<string, Map<Response, number>>();
 
   /**
    * Creates a limiter that allows `maxBytes` in total. Pass 0 to disable the limit.
    *
-   * @param onCut - is called for each response that is cut off.
+   * @param onEviction - is called for each response that is cut off.
    */
-  constructor(maxBytes: number, onCut: () => void) {
+  constructor(maxBytes: number, onEviction: () => void) {
     this.#bytes = new ResourcePool({ capacity: maxBytes || Infinity });
-    this.#onCut = onCut;
+    this.#onEviction = onEviction;
   }
 
   /**
@@ -42,7 +42,7 @@ export class ResponseMemory {
    *
    * @param tenant - the name that the response is charged to (see `fairnessKeyOfClient`).
    */
-  follow(request: IncomingMessage, response: Response, tenant: string): void {
+  track(request: IncomingMessage, response: Response, tenant: string): void {
     counters.set(request, (sizeBytes) => this.#add(tenant, response, sizeBytes));
     response.once("close", () => {
       counters.delete(request);
@@ -53,15 +53,15 @@ export class ResponseMemory {
   #add(tenant: string, response: Response, sizeBytes: number): void {
     this.#remove(tenant, response);
     while (!this.#bytes.fits(tenant, sizeBytes)) {
-      const loser = this.#loser(tenant, sizeBytes);
-      if (loser === undefined) break;
-      this.#cutOldest(loser);
+      const victim = this.#victim(tenant, sizeBytes);
+      if (victim === undefined) break;
+      this.#evictOldest(victim);
     }
     this.#waiting.set(tenant, (this.#waiting.get(tenant) ?? new Map()).set(response, sizeBytes));
     this.#bytes.add(tenant, sizeBytes);
   }
 
-  #loser(addingTenant: string, addedBytes: number): string | undefined {
+  #victim(addingTenant: string, addedBytes: number): string | undefined {
     if (this.#waiting.has(UNAUTHENTICATED)) return UNAUTHENTICATED;
     const largest = this.#bytes.largest();
     if (largest === undefined || addingTenant === UNAUTHENTICATED) return undefined;
@@ -69,11 +69,11 @@ export class ResponseMemory {
     return ownBytes > 0 && ownBytes + addedBytes > this.#bytes.usedBy(largest) ? addingTenant : largest;
   }
 
-  #cutOldest(loser: string): void {
-    const [oldest] = this.#waiting.get(loser)!.keys();
-    this.#remove(loser, oldest!);
-    cut(oldest!);
-    this.#onCut();
+  #evictOldest(victim: string): void {
+    const [oldest] = this.#waiting.get(victim)!.keys();
+    this.#remove(victim, oldest!);
+    abortResponse(oldest!);
+    this.#onEviction();
   }
 
   #remove(tenant: string, response: Response): void {
@@ -96,7 +96,7 @@ export function countResponse(request: IncomingMessage | undefined, sizeBytes: n
 }
 
 /** Returns a function that counts a cut response, and logs a warning at most once a minute. */
-export function reportCutResponses(deps: {
+export function reportEvictedResponses(deps: {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: RequestMetrics;
@@ -114,7 +114,7 @@ export function reportCutResponses(deps: {
 }
 
 /** Ends a response so that the client cannot mistake its beginning for the whole. */
-function cut(response: Response): void {
+function abortResponse(response: Response): void {
   if ("stream" in response) response.stream.close(constants.NGHTTP2_CANCEL);
   response.destroy();
 }

@@ -12,7 +12,7 @@ import { join } from "node:path";
  * We ignore `TMPDIR`, because the command may not share the server's environment. A container with
  * a read-only root may have no writable `/tmp`, but it has `/dev/shm`.
  */
-const PARENTS = ["/tmp", "/dev/shm"];
+const PARENT_DIRECTORIES = ["/tmp", "/dev/shm"];
 
 /** Returns the path for a new socket, or undefined if no directory is both private and writable. */
 export async function newSocketPath(
@@ -22,11 +22,11 @@ export async function newSocketPath(
   for (const directory of directoriesOf(uid)) {
     await mkdir(directory, { mode: 0o700 }).catch(() => undefined);
     if (!(await isPrivate(directory, uid))) continue;
-    const taken = await liveSocketsIn(directory);
+    const inUse = await liveSocketsIn(directory);
     // Containers that share a directory can have the same process ID.
     for (let number = 0; ; number++) {
       const path = join(directory, `${pid}-${number}${suffixOf(bucket)}`);
-      if (!taken.includes(path)) return path;
+      if (!inUse.includes(path)) return path;
     }
   }
   return undefined;
@@ -51,7 +51,7 @@ function suffixOf(bucket: string): string {
 }
 
 function directoriesOf(uid: number | undefined): string[] {
-  return uid === undefined ? [] : PARENTS.map((parent) => join(parent, `hearth-${uid}`));
+  return uid === undefined ? [] : PARENT_DIRECTORIES.map((parent) => join(parent, `hearth-${uid}`));
 }
 
 /** Another user could have created the directory, in order to pose as a server or as a command. */

@@ -99,11 +99,11 @@ export function componentCheck(
       const { members } = pool;
       const problems = await Promise.all(members.map((member) => problemOf(member, service.typeName)));
       if (problems.includes(undefined)) return undefined;
-      const stated = problems.find((problem) => problem?.isRunning);
-      if (stated) {
-        const reason = `${stated.reason} (reported from ${address})`;
-        if (stated.check === STORAGE) return { name: STORAGE, reason };
-        return stated.check ? `${stated.check} not ready: ${reason}` : reason;
+      const reported = problems.find((problem) => problem?.isRunning);
+      if (reported) {
+        const reason = `${reported.reason} (reported from ${address})`;
+        if (reported.check === STORAGE) return { name: STORAGE, reason };
+        return reported.check ? `${reported.check} not ready: ${reason}` : reason;
       }
       const reason = problems[0]?.reason ?? "the host name resolves to no address";
       return `no ${name} is ready at ${address}; start one there, or correct ${flag}: ${reason}`;

@@ -24,7 +24,7 @@ import { callerOf } from "../access/callers.ts";
 import { decodeMessage } from "../limits/decode-message.ts";
 import { dropOverlongTimeouts } from "../limits/overlong-timeouts.ts";
 import { countRequest, type RequestCounting, routeLabel } from "../observation/http-metrics.ts";
-import { requireQuickBinary } from "../limits/message-bounds.ts";
+import { checkBinaryDecodeCost } from "../limits/message-bounds.ts";
 import { connectFailure } from "../observation/connect-failure.ts";
 import { noteFailure } from "../observation/observed-requests.ts";
 import { readBody } from "../limits/read-body.ts";
@@ -160,7 +160,7 @@ async function call(
   try {
     gate(context);
     const body = await readBody(request, readMaxBytes);
-    if (options.admit !== undefined) requireQuickBinary(spec.method.input, body, options.maxMessageFields);
+    if (options.admit !== undefined) checkBinaryDecodeCost(spec.method.input, body, options.maxMessageFields);
     const input = decodeMessage(spec.method.input, body);
     const message = await invokeUnaryImplementation(spec, context, input, [...options.interceptors]);
     return toBinary(spec.method.output, message);

@@ -34,14 +34,14 @@ const MIN_COMPRESSED_BYTES = 1024;
 export function withResponseForm(handler: UniversalHandler, compressions: Compression[]): UniversalHandler {
   const withForm = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {
     const contentType = contentTypeOf(request);
-    if (BINARY.test(contentType)) return handler(inForm(request, { type: "binary" }));
+    if (BINARY.test(contentType)) return handler(withFormInContext(request, { type: "binary" }));
     const isFramed = FRAMED_JSON.test(contentType);
     if (!isFramed && !PLAIN_JSON.test(contentType)) return handler(request);
     let json: Uint8Array | undefined;
     const write = (written: Uint8Array): void => {
       json = written;
     };
-    const response = await handler(inForm(request, { type: "json", write }));
+    const response = await handler(withFormInContext(request, { type: "json", write }));
     if (isFramed && response.body) return { ...response, body: withFrame(response.body, () => json) };
     return json && response.status === 200
       ? withBody(response, json, request.header, compressions)
@@ -75,7 +75,7 @@ async function* withFrame(
   }
 }
 
-function inForm(request: UniversalServerRequest, form: ResponseForm): UniversalServerRequest {
+function withFormInContext(request: UniversalServerRequest, form: ResponseForm): UniversalServerRequest {
   const contextValues = request.contextValues ?? createContextValues();
   return { ...request, contextValues: contextValues.set(responseFormKey, form) };
 }

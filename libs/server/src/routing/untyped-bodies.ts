@@ -6,7 +6,7 @@ import type { Http2ServerRequest } from "node:http2";
  * assumes that a request has no body if it lacks both `content-type` and `content-length`, but
  * HTTP/2 does not require a length. Without this workaround, profiles sent that way would be lost.
  */
-export function typeUntypedBody(request: IncomingMessage | Http2ServerRequest): void {
+export function addDefaultContentType(request: IncomingMessage | Http2ServerRequest): void {
   if (!("stream" in request) || request.stream.endAfterHeaders) return;
   request.headers["content-type"] ??= "application/octet-stream";
 }

@@ -28,7 +28,7 @@ export interface PeerNames {
 /** Rejected callers retry many times per second, so the log gets only a sample. */
 const LOG_RATE = { ratePerSecond: 0.1, burst: 3 };
 /** A certificate for `*.example.com` may belong to anybody in that domain, so it doesn't match. */
-const EXACTLY = { subject: "never", wildcards: false, singleLabelSubdomains: true } as const;
+const STRICT_HOST_MATCH = { subject: "never", wildcards: false, singleLabelSubdomains: true } as const;
 
 /** Returns a view of `files` that follows their reloads, and that checks the names of callers. */
 export function mutualTls(
@@ -93,5 +93,5 @@ function serverOptions({ ca, cert, key }: ClientTls): TlsSource["current"] {
 function hasName(certificate: X509Certificate, name: string): boolean {
   if (isIP(name) !== 0) return certificate.checkIP(name) !== undefined;
   // For OpenSSL, a leading dot stands for any subdomain.
-  return certificate.checkHost(name.startsWith("*.") ? name.slice(1) : name, EXACTLY) !== undefined;
+  return certificate.checkHost(name.startsWith("*.") ? name.slice(1) : name, STRICT_HOST_MATCH) !== undefined;
 }

@@ -23,7 +23,11 @@ function limiterOf(usedMib: number, threads: readonly string[], isStarved = fals
     measure() {},
     end: async () => void actions.push(`end ${name}`),
   }));
-  const memory = { usedBytes: () => usedMib * MIB, tidy() {}, collect: () => void actions.push("collect") };
+  const memory = {
+    usedBytes: () => usedMib * MIB,
+    collectYoung() {},
+    collect: () => void actions.push("collect"),
+  };
   const memoryPool = { update() {}, isStarved };
   return {
     clock,

@@ -48,7 +48,7 @@ export class MemoryLimiter {
   /** Measures the memory once, and acts on it. Returns the time until the next check. */
   check(): number {
     const { clock, memoryPool, memory, threads, onAction } = this.#deps;
-    memory.tidy();
+    memory.collectYoung();
     const usedBytes = memory.usedBytes();
     const share = usedBytes / this.#limitBytes;
     const isRelaxed = share < 1 / 2;
@@ -71,9 +71,9 @@ export class MemoryLimiter {
 
   /** Returns false if no thread is worth ending. */
   #endLargestThread(usedBytes: number): boolean {
-    const spares = usedBytes < this.#limitBytes * THRESHOLDS.endAny;
+    const canSpareThreads = usedBytes < this.#limitBytes * THRESHOLDS.endAny;
     const [largest] = this.#deps.threads.all
-      .filter(({ memory }) => memory.sizeBytes > 0 && !(spares && isModest(memory)))
+      .filter(({ memory }) => memory.sizeBytes > 0 && !(canSpareThreads && shouldBeSpared(memory)))
       .sort((a, b) => b.memory.sizeBytes - a.memory.sizeBytes);
     if (!largest) return false;
     this.#deps.onAction("end_thread");
@@ -83,7 +83,12 @@ export class MemoryLimiter {
 }
 
 /** Whether a thread is too small to be worth ending, or its tasks keep to their reservations. */
-function isModest({ isBusy, sizeBytes, growthBytes, reservedBytes }: MeasuredThread["memory"]): boolean {
+function shouldBeSpared({
+  isBusy,
+  sizeBytes,
+  growthBytes,
+  reservedBytes,
+}: MeasuredThread["memory"]): boolean {
   return sizeBytes < MIN_ENDED_BYTES || (isBusy && growthBytes <= reservedBytes + SMALL_TASK_BYTES);
 }
 
@@ -94,7 +99,7 @@ export function splitUsage(
 ): { baseBytes: number; cacheBytes: number; taskBytes: number } {
   let [taskBytes, cacheBytes] = [0, 0];
   for (const { memory } of threads) {
-    // Whatever a task takes beyond its reservation counts as base, and so holds other tasks back.
+    // Whatever a task takes beyond its reservation counts as base, and so delays other tasks.
     taskBytes += Math.min(memory.growthBytes, memory.reservedBytes);
     cacheBytes += memory.cacheBytes;
   }

@@ -19,7 +19,7 @@ import { type Clock, VirtualTimes, ResourcePool } from "@hearth/runtime";
 
 import { type MemoryNeed, SMALL_TASK_BYTES, type TaskKind, THRESHOLDS } from "./memory-need.ts";
 
-/** Each workload has its own queue, so that a push never stands in line behind a query. */
+/** Each workload has its own queue, so that a push never waits behind a query. */
 export type Workload = "ingest" | "small queries" | "large queries" | "compaction" | "indexing";
 
 const WORKLOADS: Record<TaskKind, Workload> = {
@@ -70,14 +70,14 @@ export interface Reservation extends Disposable {
   notePeak(peakBytes: number): void;
 }
 
-interface Claim extends PromiseWithResolvers<Reservation> {
+interface Waiter extends PromiseWithResolvers<Reservation> {
   readonly need: Required<MemoryNeed>;
   readonly fairnessKey: string;
 }
 
 interface Queue {
   readonly workload: Workload;
-  readonly claims: Set<Claim>;
+  readonly waiters: Set<Waiter>;
   /** Fairness keys are charged for bytes multiplied by time. */
   readonly virtualTimes: VirtualTimes;
   /** When the queue last started a task, or stopped being empty. */
@@ -116,10 +116,10 @@ export class MemoryPool {
   }
 
   get waitingCount(): number {
-    return [...this.#queues.values()].reduce((sum, { claims }) => sum + claims.size, 0);
+    return [...this.#queues.values()].reduce((sum, { waiters }) => sum + waiters.size, 0);
   }
 
-  /** Whether a workload stands still for lack of memory. */
+  /** Whether a workload is blocked for lack of memory. */
   get isStarved(): boolean {
     return [...this.#queues.keys()].some((workload) => !this.#isBorrowing(workload));
   }
@@ -138,26 +138,26 @@ export class MemoryPool {
     const isSmall = bytes <= Math.max(SMALL_TASK_BYTES, this.#shareOf("small queries"));
     const workload = WORKLOADS[kind] === "large queries" && isSmall ? "small queries" : WORKLOADS[kind];
     if (minBytes > this.#settings.maxTaskBytes && !isBackground(workload))
-      throw neverFits(need, this.#settings);
-    const claim = { ...Promise.withResolvers<Reservation>(), need: { ...need, minBytes }, fairnessKey };
+      throw taskTooLargeError(need, this.#settings);
+    const waiter = { ...Promise.withResolvers<Reservation>(), need: { ...need, minBytes }, fairnessKey };
     const sinceMs = this.#deps.clock.monotonicMs();
     const queue = this.#queues.get(workload) ?? {
       workload,
-      claims: new Set(),
+      waiters: new Set(),
       virtualTimes: new VirtualTimes(),
       sinceMs,
     };
     this.#queues.set(workload, queue);
-    queue.claims.add(claim);
+    queue.waiters.add(waiter);
     const leave = (): void => {
-      if (!queue.claims.has(claim)) return;
-      this.#remove(queue, claim);
-      claim.reject(signal.reason);
+      if (!queue.waiters.has(waiter)) return;
+      this.#remove(queue, waiter);
+      waiter.reject(signal.reason);
       this.update();
     };
     signal.addEventListener("abort", leave, { once: true });
     this.update();
-    return await claim.promise.finally(() => signal.removeEventListener("abort", leave));
+    return await waiter.promise.finally(() => signal.removeEventListener("abort", leave));
   }
 
   /** Reserves without waiting. The caller must bound such tasks, for example by its threads. */
@@ -174,21 +174,22 @@ export class MemoryPool {
 
   /** Starts or rejects the next task of a workload. Returns false if it has to wait. */
   #serve(queue: Queue): boolean {
-    const { workload, claims, virtualTimes } = queue;
-    const claim = nextOf([...claims], virtualTimes)!;
-    const decision = this.#decide(claim.need, queue);
-    if (decision === "wait") return claim.need.bytes > this.#shareOf(workload) && this.#serveFromShare(queue);
+    const { workload, waiters, virtualTimes } = queue;
+    const waiter = nextWaiter([...waiters], virtualTimes)!;
+    const decision = this.#decide(waiter.need, queue);
+    if (decision === "wait")
+      return waiter.need.bytes > this.#shareOf(workload) && this.#serveFromShare(queue);
     if (decision === "reject") {
       const usedBytes = this.#use.baseBytes + this.#reserved.total;
-      claim.reject(new MemoryLimitError({ usedBytes, limitBytes: this.#settings.limitBytes }));
+      waiter.reject(new MemoryLimitError({ usedBytes, limitBytes: this.#settings.limitBytes }));
     } else {
-      claim.resolve(this.#open(workload, decision, claim));
-      virtualTimes.charge(claim.fairnessKey, decision);
+      waiter.resolve(this.#open(workload, decision, waiter));
+      virtualTimes.charge(waiter.fairnessKey, decision);
       queue.sinceMs = this.#deps.clock.monotonicMs();
       this.#queues.delete(workload);
       this.#queues.set(workload, queue);
     }
-    this.#remove(queue, claim);
+    this.#remove(queue, waiter);
     return true;
   }
 
@@ -197,19 +198,19 @@ export class MemoryPool {
    * wait. Returns false if there is none.
    */
   #serveFromShare(queue: Queue): boolean {
-    const { workload, claims, virtualTimes } = queue;
-    const claim = nextOf(
-      [...claims].filter(({ need }) => need.bytes <= this.#unusedShare(workload)),
+    const { workload, waiters, virtualTimes } = queue;
+    const waiter = nextWaiter(
+      [...waiters].filter(({ need }) => need.bytes <= this.#unusedShare(workload)),
       virtualTimes,
     );
-    if (!claim) return false;
-    claim.resolve(this.#open(workload, claim.need.bytes, claim));
-    this.#remove(queue, claim);
+    if (!waiter) return false;
+    waiter.resolve(this.#open(workload, waiter.need.bytes, waiter));
+    this.#remove(queue, waiter);
     return true;
   }
 
   /** Returns the bytes to reserve if the task can start now, or else what to do with it. */
-  #decide({ bytes, minBytes }: Claim["need"], { workload, sinceMs }: Queue): number | "wait" | "reject" {
+  #decide({ bytes, minBytes }: Waiter["need"], { workload, sinceMs }: Queue): number | "wait" | "reject" {
     if (bytes <= this.#unusedShare(workload)) return bytes;
     const headroomBytes =
       this.#usableBytes - this.#use.baseBytes - this.promisedBytes + this.#unusedShare(workload);
@@ -249,9 +250,9 @@ export class MemoryPool {
     };
   }
 
-  #remove({ workload, claims }: Queue, claim: Claim): void {
-    claims.delete(claim);
-    if (claims.size === 0) this.#queues.delete(workload);
+  #remove({ workload, waiters }: Queue, waiter: Waiter): void {
+    waiters.delete(waiter);
+    if (waiters.size === 0) this.#queues.delete(workload);
   }
 
   get #usableBytes(): number {
@@ -276,10 +277,10 @@ export class MemoryPool {
   }
 }
 
-/** Returns the oldest claim of the fairness key that has been charged the least. */
-function nextOf(claims: readonly Claim[], virtualTimes: VirtualTimes): Claim | undefined {
-  const fairnessKey = virtualTimes.next(claims.map((claim) => claim.fairnessKey));
-  return claims.find((claim) => claim.fairnessKey === fairnessKey);
+/** Returns the oldest waiter of the fairness key that has been charged the least. */
+function nextWaiter(waiters: readonly Waiter[], virtualTimes: VirtualTimes): Waiter | undefined {
+  const fairnessKey = virtualTimes.next(waiters.map((waiter) => waiter.fairnessKey));
+  return waiters.find((waiter) => waiter.fairnessKey === fairnessKey);
 }
 
 /** Background work has no caller whom we could reject. */
@@ -287,7 +288,10 @@ function isBackground(workload: Workload): boolean {
   return workload === "compaction" || workload === "indexing";
 }
 
-function neverFits({ kind, bytes }: MemoryNeed, { limitBytes, maxTaskBytes }: MemoryPoolSettings): Error {
+function taskTooLargeError(
+  { kind, bytes }: MemoryNeed,
+  { limitBytes, maxTaskBytes }: MemoryPoolSettings,
+): Error {
   const numbers = `predicted_bytes=${Math.ceil(bytes)} available_bytes=${maxTaskBytes} limit_bytes=${limitBytes}`;
   const remedy =
     kind === "upload" ? "send less at once" : "lower max_nodes, match fewer series or shorten the time range";

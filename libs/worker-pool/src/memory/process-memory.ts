@@ -10,7 +10,7 @@ const CODE_BYTES = 80 * MIB;
 export const processMemory = {
   usedBytes,
   /** Frees what is cheap to free. */
-  tidy: collectYoungBuffers,
+  collectYoung: collectYoungBuffers,
   /** Makes all threads collect their garbage. */
   collect: collectEverywhere,
 };

@@ -16,7 +16,7 @@ import { type Clock, systemClock, untilAborted } from "@hearth/runtime";
 const CHANNEL = "hearth: memory is short";
 const CHECK_MS = 3_000;
 /** A busy thread keeps growing, and must spend only a small part of its time on collections. */
-const REST_MS = 9_000;
+const COOLDOWN_MS = 9_000;
 /** A collection takes tens of milliseconds, so it must have a chance to free this much. */
 const GROWTH_BYTES = 12 * 2 ** 20;
 const YOUNG_GROWTH_BYTES = 8 * 2 ** 20;
@@ -25,20 +25,20 @@ const YOUNG_GROWTH_BYTES = 8 * 2 ** 20;
  * After a requested collection, a thread ignores further requests for this many times as long as
  * the collection took, or it would do little else.
  */
-const REST_FACTOR = 7;
+const COOLDOWN_FACTOR = 7;
 
 /** The main thread stops its work for a collection only if its heap is no larger than this. */
 const MAX_PAUSED_HEAP_BYTES = 48 * 2 ** 20;
 /** V8's memory saver mode costs CPU time, so it ends this long after the last shortage. */
-const SAVE_MS = 60_000;
+const MEMORY_SAVER_MS = 60_000;
 
-let saveUntilMs: number | undefined;
-let restUntilMs = -Infinity;
+let memorySaverEndMs: number | undefined;
+let cooldownEndMs = -Infinity;
 
 /** The thread's size after its last forced collection, and its minimum since an incremental one. */
 let bytesAfterCollection = 0;
-let leastBytes = 0;
-let leastArrayBytes = 0;
+let lowestBytes = 0;
+let lowestArrayBytes = 0;
 let gc: typeof collect | undefined;
 
 /** Returns the memory of a thread, including its typed arrays. */
@@ -47,7 +47,7 @@ export function threadBytes(heap: { total_physical_size: number; external_memory
 }
 
 /** Makes this worker thread give memory back from now on. */
-export function tendWorkerMemory(): void {
+export function startWorkerCollections(): void {
   const channel = new BroadcastChannel(CHANNEL);
   channel.addEventListener("message", collectOnRequest);
   void collectWhenGrown(systemClock);
@@ -66,8 +66,8 @@ export function collectEverywhere(): void {
   channel.postMessage(null);
   channel.close();
   if (getHeapStatistics().used_heap_size <= MAX_PAUSED_HEAP_BYTES) return collectOnRequest();
-  if (saveUntilMs === undefined) setFlagsFromString("--memory-saver-mode");
-  saveUntilMs = systemClock.monotonicMs() + SAVE_MS;
+  if (memorySaverEndMs === undefined) setFlagsFromString("--memory-saver-mode");
+  memorySaverEndMs = systemClock.monotonicMs() + MEMORY_SAVER_MS;
 }
 
 /** Collects this thread's garbage whenever the thread has grown, until `stop` is aborted. */
@@ -79,14 +79,14 @@ export async function collectWhenGrown(
   setFlagsFromString("--no-memory-reducer-favors-memory");
   for (;;) {
     await clock.sleep(CHECK_MS, stop);
-    stopSavingIfDue();
+    endMemorySaverIfDue();
     const heap = getHeapStatistics();
-    leastBytes = Math.min(leastBytes, threadBytes(heap));
+    lowestBytes = Math.min(lowestBytes, threadBytes(heap));
     // The cost of a collection grows with the heap, so a large heap must have grown more.
-    if (threadBytes(heap) < leastBytes + Math.max(GROWTH_BYTES, heap.used_heap_size / 3)) continue;
+    if (threadBytes(heap) < lowestBytes + Math.max(GROWTH_BYTES, heap.used_heap_size / 3)) continue;
     await untilAborted(collectIncrementally(), stop);
-    leastBytes = threadBytes(getHeapStatistics());
-    await clock.sleep(REST_MS, stop);
+    lowestBytes = threadBytes(getHeapStatistics());
+    await clock.sleep(COOLDOWN_MS, stop);
   }
 }
 
@@ -96,30 +96,30 @@ export async function collectWhenGrown(
  */
 export function collectYoungBuffers(): void {
   const arrayBytes = getHeapStatistics().external_memory;
-  leastArrayBytes = Math.min(leastArrayBytes, arrayBytes);
-  if (arrayBytes < leastArrayBytes + YOUNG_GROWTH_BYTES) return;
-  leastArrayBytes = arrayBytes;
+  lowestArrayBytes = Math.min(lowestArrayBytes, arrayBytes);
+  if (arrayBytes < lowestArrayBytes + YOUNG_GROWTH_BYTES) return;
+  lowestArrayBytes = arrayBytes;
   collect({ type: "minor" });
 }
 
 /** Notes that memory has become garbage which may have been in use at the last collection. */
 export function noteGarbage(bytes: number): void {
   bytesAfterCollection -= bytes;
-  leastBytes -= bytes;
+  lowestBytes -= bytes;
 }
 
-function stopSavingIfDue(): void {
-  if (saveUntilMs === undefined || systemClock.monotonicMs() < saveUntilMs) return;
+function endMemorySaverIfDue(): void {
+  if (memorySaverEndMs === undefined || systemClock.monotonicMs() < memorySaverEndMs) return;
   setFlagsFromString("--no-memory-saver-mode");
-  saveUntilMs = undefined;
+  memorySaverEndMs = undefined;
 }
 
 function collectOnRequest(): void {
-  if (systemClock.monotonicMs() < restUntilMs) return;
+  if (systemClock.monotonicMs() < cooldownEndMs) return;
   const startMs = systemClock.monotonicMs();
   collectIfGrown();
   const endMs = systemClock.monotonicMs();
-  restUntilMs = endMs + REST_FACTOR * (endMs - startMs);
+  cooldownEndMs = endMs + COOLDOWN_FACTOR * (endMs - startMs);
 }
 
 /**

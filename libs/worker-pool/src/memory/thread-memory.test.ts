@@ -3,7 +3,13 @@ import { MemoryLimitError } from "@hearth/errors";
 import { afterAll, expect, it } from "@jest/globals";
 
 import { noteGarbage } from "./thread-garbage.ts";
-import { askForMemory, collectBefore, MemoryMeter, readMeter, shareMemoryLimit } from "./thread-memory.ts";
+import {
+  askForMemory,
+  collectBefore,
+  MemoryMeter,
+  measureOwnMemory,
+  shareMemoryLimit,
+} from "./thread-memory.ts";
 
 const MIB = 2 ** 20;
 
@@ -37,7 +43,7 @@ it.each([
 ])("$rule", ({ reserved, used, promised = 0, next, stops }) => {
   shareMemoryLimit(1000 * MIB)(promised * MIB);
   // The meter was never restarted, so the whole heap of the test counts as growth.
-  readMeter().set("reserved", reserved * MIB);
+  measureOwnMemory().set("reserved", reserved * MIB);
   let error: unknown;
   try {
     askForMemory(next * MIB, { usedBytes: () => used * MIB });

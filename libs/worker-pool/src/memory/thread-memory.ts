@@ -18,10 +18,10 @@ interface SharedLimit {
 
 /**
  * Measures how much memory the tasks of one thread take. Both that thread and the main thread add
- * readings, because a busy thread cannot watch itself.
+ * measurements, because a busy thread cannot watch itself.
  *
- * Growth counts from the lowest reading since the thread was idle. For example, a task starts at
- * 30 MiB, of which 10 are garbage. The readings 20, 70 and 45 then give a peak of 50.
+ * Growth counts from the lowest measurement since the thread was idle. For example, a task starts
+ * at 30 MiB, of which 10 are garbage. The measurements 20, 70 and 45 then give a peak of 50.
  */
 export class MemoryMeter {
   readonly words: Int32Array;
@@ -30,7 +30,7 @@ export class MemoryMeter {
     this.words = words;
   }
 
-  /** The growth at the latest reading, apart from that of the cache. */
+  /** The growth at the latest measurement, apart from that of the cache. */
   get growthBytes(): number {
     return Math.max(0, this.get("used") - this.get("lowest"));
   }
@@ -51,7 +51,7 @@ export class MemoryMeter {
     this.set("peak", Math.max(this.growthBytes, this.get("peak")));
   }
 
-  /** Counts growth from the latest reading on. */
+  /** Counts growth from the latest measurement on. */
   restart(): void {
     this.set("lowest", this.get("used"));
     this.set("peak", 0);
@@ -60,13 +60,13 @@ export class MemoryMeter {
 
 let own = new MemoryMeter();
 
-/** Makes this thread add its readings to the meter that is backed by this shared array. */
+/** Makes this thread add its measurements to the meter that is backed by this shared array. */
 export function shareMeter(words: Int32Array): void {
   own = new MemoryMeter(words);
 }
 
-/** Adds a reading to this thread's meter, and returns the meter. */
-export function readMeter(): MemoryMeter {
+/** Adds a measurement to this thread's meter, and returns the meter. */
+export function measureOwnMemory(): MemoryMeter {
   own.add(getHeapStatistics());
   return own;
 }
@@ -101,9 +101,9 @@ export function shareMemoryLimit(limitBytes: number): (promisedBytes: number) =>
  */
 export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedBytes"> = processMemory): void {
   const limit = getEnvironmentData(LIMIT_KEY) as SharedLimit | undefined;
-  if (!limit || mayGoOn(nextBytes, limit, memory)) return;
+  if (!limit || mayContinue(nextBytes, limit, memory)) return;
   collectIfGrown();
-  if (mayGoOn(nextBytes, limit, memory)) return;
+  if (mayContinue(nextBytes, limit, memory)) return;
   throw new MemoryLimitError({ usedBytes: memory.usedBytes(), limitBytes: limit.limitBytes }, "too_large");
 }
 
@@ -120,8 +120,12 @@ export function collectBefore(
   if (memory.usedBytes() + nextBytes >= limit.limitBytes * THRESHOLDS.collect) collectIfGrown();
 }
 
-function mayGoOn(nextBytes: number, limit: SharedLimit, memory: Pick<ProcessMemory, "usedBytes">): boolean {
-  const leftBytes = Math.max(SMALL_TASK_BYTES, own.get("reserved")) - readMeter().growthBytes;
+function mayContinue(
+  nextBytes: number,
+  limit: SharedLimit,
+  memory: Pick<ProcessMemory, "usedBytes">,
+): boolean {
+  const leftBytes = Math.max(SMALL_TASK_BYTES, own.get("reserved")) - measureOwnMemory().growthBytes;
   if (nextBytes <= Math.min(leftBytes, SMALL_TASK_BYTES)) return true;
   const promisedToOthers =
     nextBytes <= leftBytes ? 0 : 1024 * Atomics.load(limit.promisedKib, 0) - Math.max(0, leftBytes);

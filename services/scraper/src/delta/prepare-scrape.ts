@@ -11,10 +11,7 @@ import { undoEncoding } from "./undo-encoding.ts";
 
 export interface ScrapeTask extends Download {
   readonly maxSizeBytes: number;
-  /**
-   * The start of the slot (the scrape interval that this scrape belongs to), in whole Unix
-   * milliseconds.
-   */
+  /** The start of the scrape interval that this scrape belongs to, in whole Unix milliseconds. */
   readonly timeMs: number;
   readonly intervalMs: number;
   /** Whether values cover some recorded seconds, the program's life, or the time since a scrape. */
@@ -24,7 +21,7 @@ export interface ScrapeTask extends Download {
 
 /** The cumulative totals of a scrape, which are subtracted from those of the next scrape. */
 export interface TimedBaseline extends Baseline {
-  /** The start of the slot in which it was scraped. */
+  /** The start of the interval in which it was scraped. */
   readonly timeMs: number;
 }
 

@@ -1,7 +1,7 @@
 /*
- * A recording (a profile requested with `seconds`) covers only part of its slot (scrape interval),
+ * A recording (a profile requested with `seconds`) covers only part of its scrape interval,
  * but queries add profiles up over time, so the rest would look idle. We therefore scale a
- * recording to its slot, just as a profiler scales a sample to its period.
+ * recording to its interval, just as a profiler scales a sample to its period.
  */
 import { exactToBigInt } from "@hearth/columns";
 import { shorten } from "@hearth/errors";
@@ -16,8 +16,8 @@ export interface Recording {
   /** The parameter `seconds`. It applies if the profile states no duration. */
   readonly requestedMs: number;
   readonly intervalMs: number;
-  /** The number of slots that the scrape has taken up. It is 1 unless the target was slow. */
-  readonly slotCount: number;
+  /** The number of intervals that the scrape has taken up. It is 1 unless the target was slow. */
+  readonly intervalCount: number;
 }
 
 /** A stated duration may miss a whole second by this much. Go takes up to 200 ms to stop. */
@@ -26,19 +26,19 @@ const LATE_MS = 250;
 
 /**
  * Scales all values to the time that a recording stands for. That is one interval, unless the
- * target has recorded for longer, and thereby kept us from scraping the next slots.
+ * target has recorded for longer, and thereby kept us from scraping the next intervals.
  *
  * @throws {ScrapeError} if the profile has a gauge, such as the live heap.
  * @throws {InvalidArgumentError} if the samples do not fit the sample types.
  */
 export function scaleRecording(
   profile: PprofProfile,
-  { requestedMs, intervalMs, slotCount }: Recording,
+  { requestedMs, intervalMs, intervalCount }: Recording,
 ): NewSamples & { readonly durationMs: number } {
   checkShape(profile);
   const { samples, sampleTypes } = profile;
   const recordedMs = recordedMsOf(profile) || requestedMs;
-  const durationMs = Math.min(slotCount, Math.ceil(recordedMs / intervalMs)) * intervalMs;
+  const durationMs = Math.min(intervalCount, Math.ceil(recordedMs / intervalMs)) * intervalMs;
   const [times, by] = [BigInt(durationMs), BigInt(recordedMs)];
   const values = new BigInt64Array(samples.count * sampleTypes.length);
   for (const [column, { type, unit }] of sampleTypes.entries()) {
@@ -56,7 +56,7 @@ export function scaleRecording(
 }
 
 /**
- * Leaves out the time that a profiler needs to stop. The factor is then the same in every slot,
+ * Leaves out the time that a profiler needs to stop. The factor is then the same in every interval,
  * which the detection of regressions relies on: it infers the value of a single sample from the
  * value that the rarest stacks have in common.
  */

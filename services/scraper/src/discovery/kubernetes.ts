@@ -39,7 +39,7 @@ interface WatchEvent {
   readonly type?: string | undefined;
   readonly object?: ApiObject | null;
   /** Why the event could not be parsed. If this is set, `object` has only its metadata. */
-  readonly flaw?: string;
+  readonly parseProblem?: string;
 }
 
 const ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount";
@@ -185,7 +185,7 @@ class PodWatch {
     const { data: pod, error } = podSchema.safeParse(event.object);
     if (pod) return this.#sink.set(source, this.#deps.candidatesOf(pod));
     const field = shorten(error.issues[0]!.path.join("."));
-    this.#skipped.set(source, event.flaw ?? `its field ${field} is missing or invalid`);
+    this.#skipped.set(source, event.parseProblem ?? `its field ${field} is missing or invalid`);
     return this.#sink.set(source, []);
   }
 
@@ -219,11 +219,11 @@ function sourceOf({ object }: WatchEvent): string {
  * server writes these fields before all those that the pod's author can fill freely.
  */
 function eventOf({ text, isWhole }: JsonItem, wrap: (whole: object) => WatchEvent): WatchEvent {
-  let flaw = `its JSON has more than ${MAX_ITEM_BYTES} bytes or ${MAX_ITEM_VALUES} values (not configurable)`;
+  let parseProblem = `its JSON has more than ${MAX_ITEM_BYTES} bytes or ${MAX_ITEM_VALUES} values (not configurable)`;
   try {
     if (isWhole) return wrap(JSON.parse(text) as object);
   } catch {
-    flaw = "it is not valid JSON";
+    parseProblem = "it is not valid JSON";
   }
   const fields = new Map<string | undefined, string | undefined>();
   for (const [, key, value] of text.matchAll(/"(type|namespace|name|resourceVersion)":"([\w.-]{1,253})"/gu))
@@ -231,7 +231,7 @@ function eventOf({ text, isWhole }: JsonItem, wrap: (whole: object) => WatchEven
   const [type, namespace, name, resourceVersion] = ["type", "namespace", "name", "resourceVersion"].map(
     (key) => fields.get(key),
   );
-  return { type, object: { metadata: { namespace, name, resourceVersion } }, flaw };
+  return { type, object: { metadata: { namespace, name, resourceVersion } }, parseProblem };
 }
 
 function skippedProblem(skipped: ReadonlyMap<string, string>): Problem | undefined {

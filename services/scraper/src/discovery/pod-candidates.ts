@@ -145,7 +145,7 @@ function candidateOf(pod: Pod, { container, port }: Endpoint, meta: Texts): Cand
     __meta_kubernetes_pod_container_port_protocol: port?.protocol ?? "",
     version: versionOf(pod, container),
   };
-  return { labels, incarnation: `${pod.metadata.uid} ${status?.containerID}` };
+  return { labels, runId: `${pod.metadata.uid} ${status?.containerID}` };
 }
 
 function podMeta({ metadata, spec, status = {} }: Pod): Texts {

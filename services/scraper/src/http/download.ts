@@ -8,7 +8,7 @@ export interface DownloadLimits {
   /** The time limit for everything, from the DNS lookup to the last byte. */
   readonly timeoutMs: number;
   readonly maxBytes: number;
-  /** The target's job and namespace. Different fairness keys take turns on the main thread. */
+  /** The target's job and namespace. The main thread parses their responses round-robin. */
   readonly fairnessKey: string;
   /** Is told how much memory the download takes so far. */
   readonly reserve: (sizeBytes: number) => void;
@@ -36,8 +36,8 @@ export async function download(
   signal: AbortSignal,
 ): Promise<Download> {
   using limit = deadline(timeoutMs, clock, signal);
-  let [bodyBytes, isOver] = [0, false];
-  const onWaiting = (sizeBytes: number): void => void (isOver || reserve(bodyBytes + sizeBytes));
+  let [bodyBytes, isFinished] = [0, false];
+  const onWaiting = (sizeBytes: number): void => void (isFinished || reserve(bodyBytes + sizeBytes));
   try {
     const response = await get(url, limit.signal, { fairnessKey, onWaiting });
     if (response.status !== 200) throw new ScrapeError(await statusProblem(response));
@@ -51,7 +51,7 @@ export async function download(
     if (cause instanceof ScrapeError) throw cause;
     throw new ScrapeError(limit.signal.aborted ? timedOut(timeoutMs) : connectionProblem(cause), { cause });
   } finally {
-    isOver = true;
+    isFinished = true;
   }
 }
 

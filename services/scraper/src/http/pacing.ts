@@ -1,7 +1,8 @@
 /*
  * Node parses HTTP on the main thread, and cannot be stopped within the bytes that it was given.
  * What those cost is up to the target: 64 KiB can be 10,000 chunks, and thousands of targets can
- * send them at the same moment. So we hand the parser small slices, and let the senders take turns.
+ * send them at the same moment. So we hand the parser small slices, and serve the senders
+ * round-robin.
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
@@ -10,7 +11,7 @@ import { FairQueue, yieldToEventLoop, TimeSlicer, type Clock } from "@hearth/run
 import { ScrapeError } from "../problem.ts";
 
 export interface Pacing {
-  /** The target's job and namespace. Responses with different fairness keys take turns. */
+  /** The target's job and namespace. Keys are served round-robin. */
   readonly fairnessKey: string;
   /** Is told how many bytes have left the kernel and wait for the parser. */
   readonly onWaiting: (sizeBytes: number) => void;
@@ -35,7 +36,7 @@ export function pace(
   clock: Pick<Clock, "monotonicMs">,
 ): (body: IncomingMessage) => AsyncIterable<Uint8Array> {
   let response: IncomingMessage | undefined;
-  let [parsedBytes, takenBytes, interimCount, isQueued] = [0, 0, 0, false];
+  let [parsedBytes, consumedBytes, interimCount, isQueued] = [0, 0, 0, false];
   const enqueue = (socket: Socket): void => {
     onWaiting(socket.readableLength);
     if (isQueued) return;
@@ -50,7 +51,7 @@ export function pace(
     const slice = socket.read(Math.min(SLICE_BYTES, socket.readableLength) || undefined) as Buffer | null;
     if (slice === null) return;
     parsedBytes += slice.length;
-    const bodyBytes = takenBytes + (response?.readableLength ?? 0);
+    const bodyBytes = consumedBytes + (response?.readableLength ?? 0);
     if (interimCount > MAX_INTERIM_RESPONSES) fail(`more than ${MAX_INTERIM_RESPONSES} interim responses`);
     else if (parsedBytes - bodyBytes > FREE_FRAMING_BYTES + bodyBytes / 8)
       fail(`${parsedBytes - bodyBytes} bytes of headers and chunk framing for a body of ${bodyBytes} bytes`);
@@ -67,7 +68,7 @@ export function pace(
     // A socket with a listener for this event no longer emits data on its own.
     .on("socket", (socket) => socket.on("readable", () => enqueue(socket)));
   return async function* (body) {
-    for await (const chunk of body.on("data", ({ length }) => (takenBytes += length))) yield chunk;
+    for await (const chunk of body.on("data", ({ length }) => (consumedBytes += length))) yield chunk;
   };
 }
 

@@ -39,8 +39,8 @@ export function profileKindsOf({ pprof_config }: JobEntry["profiling_config"]): 
   const builtIn = new Map(Object.entries(BUILT_IN));
   return Array.from(new Set([...builtIn.keys(), ...given.keys()]), (name) => {
     // godeltaprof reports the same allocations and waits under the same name, so it replaces Go's.
-    const successor = given.get(`godeltaprof_${name}`);
-    const isReplaced = successor !== undefined && successor.enabled !== false;
+    const replacement = given.get(`godeltaprof_${name}`);
+    const isReplaced = replacement !== undefined && replacement.enabled !== false;
     const own = given.get(name);
     const usual = builtIn.get(name);
     return {

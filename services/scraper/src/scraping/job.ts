@@ -11,17 +11,17 @@ import type { JobConfig } from "../jobs/job-config.ts";
 import type { HttpConfig } from "../jobs/job-schema.ts";
 import type { Problem } from "../problem.ts";
 import { targetsOf, type Candidate, type Target } from "../targets/target.ts";
-import type { Owner, Shares } from "./shares.ts";
+import type { FairnessKey, FairShares } from "./fair-shares.ts";
 import { TargetLoop, type LoopDeps } from "./target-loop.ts";
 
 export interface JobDeps extends Omit<LoopDeps, "job" | "get"> {
   readonly connect: (config: HttpConfig, baseDir: string) => Get;
   readonly resolver: DnsResolver;
   /** Counts the targets of all jobs. */
-  readonly targetShares: Shares<Running>;
+  readonly targetShares: FairShares<RunningTarget>;
 }
 
-interface Running {
+interface RunningTarget {
   readonly job: Job;
   readonly loop: TargetLoop;
   readonly stop: AbortController;
@@ -32,7 +32,7 @@ interface Running {
 /** A file, DNS name or pod in which a discovery has found targets. */
 interface Source {
   readonly discovery: Discovery;
-  readonly targets: Set<Running>;
+  readonly targets: Set<RunningTarget>;
 }
 
 /** Runs the discoveries of a job, and a loop for each target that they find. */
@@ -41,10 +41,10 @@ export class Job implements AsyncDisposable {
   readonly #deps: JobDeps & LoopDeps;
   readonly #discoveries: TaskGroup;
   readonly #loops: TaskGroup;
-  readonly #running = new Map<string, Running>();
+  readonly #running = new Map<string, RunningTarget>();
   readonly #failures = new Map<Discovery, Problem>();
-  /** The sources with targets that `-scrape.max-targets` has left out, and their owners. */
-  readonly #truncatedSources = new Map<Source, Owner>();
+  /** The sources with targets that `-scrape.max-targets` has left out, and their fairness keys. */
+  readonly #truncatedSources = new Map<Source, FairnessKey>();
 
   constructor(config: JobConfig, deps: JobDeps) {
     this.config = config;
@@ -116,14 +116,14 @@ export class Job implements AsyncDisposable {
     }
   }
 
-  /** Returns whether one of the targets that were left out of a discovery would be taken now. */
+  /** Returns whether one of the targets that were left out of a discovery would be admitted now. */
   #hasCapacityFor(discovery: Discovery): boolean {
     const { targetShares } = this.#deps;
-    const owners = new Map<string, Owner>();
-    for (const [source, owner] of this.#truncatedSources)
-      if (source.discovery === discovery) owners.set(owner.group, owner);
-    return [...owners.values()].some(
-      (owner) => targetShares.fits(1) || targetShares.itemsToEvictFor(owner, 1),
+    const fairnessKeys = new Map<string, FairnessKey>();
+    for (const [source, fairnessKey] of this.#truncatedSources)
+      if (source.discovery === discovery) fairnessKeys.set(fairnessKey.group, fairnessKey);
+    return [...fairnessKeys.values()].some(
+      (fairnessKey) => targetShares.fits(1) || targetShares.itemsToEvictFor(fairnessKey, 1),
     );
   }
 
@@ -136,15 +136,18 @@ export class Job implements AsyncDisposable {
   ): Promise<void> {
     const slicer = new TimeSlicer(this.#deps.clock);
     const old = sources.get(name);
-    // These targets don't fit yet, but may get the places of old ones.
-    const successors = new Map<string, readonly [Target, Owner]>();
+    // These targets don't fit yet, but may fit once the old ones are removed.
+    const deferred = new Map<string, readonly [Target, FairnessKey]>();
     for (const candidate of candidates) {
       const namespace = candidate.labels["__meta_kubernetes_namespace"] ?? "";
-      const owner = { tenant: this.config.tenant, group: JSON.stringify([this.config.name, namespace]) };
+      const fairnessKey = {
+        tenant: this.config.tenant,
+        group: JSON.stringify([this.config.name, namespace]),
+      };
       for (const target of targetsOf(candidate, this.config)) {
-        if (this.#acquire(source, target, owner) || successors.has(target.key)) continue;
-        if (successors.size < (old?.targets.size ?? 0)) successors.set(target.key, [target, owner]);
-        else this.#markTruncated(source, owner);
+        if (this.#acquire(source, target, fairnessKey) || deferred.has(target.key)) continue;
+        if (deferred.size < (old?.targets.size ?? 0)) deferred.set(target.key, [target, fairnessKey]);
+        else this.#markTruncated(source, fairnessKey);
       }
       await slicer.yieldIfDue();
     }
@@ -153,8 +156,8 @@ export class Job implements AsyncDisposable {
       if (running.sources.size === 0) this.#remove(running);
       await slicer.yieldIfDue();
     }
-    for (const [target, owner] of successors.values()) {
-      if (!this.#acquire(source, target, owner)) this.#markTruncated(source, owner);
+    for (const [target, fairnessKey] of deferred.values()) {
+      if (!this.#acquire(source, target, fairnessKey)) this.#markTruncated(source, fairnessKey);
       await slicer.yieldIfDue();
     }
     if (old) this.#truncatedSources.delete(old);
@@ -162,8 +165,8 @@ export class Job implements AsyncDisposable {
     else sources.delete(name);
   }
 
-  #acquire(source: Source, target: Target, owner: Owner): boolean {
-    const running = this.#running.get(target.key) ?? this.#start(target, owner);
+  #acquire(source: Source, target: Target, fairnessKey: FairnessKey): boolean {
+    const running = this.#running.get(target.key) ?? this.#start(target, fairnessKey);
     if (running === undefined) return false;
     running.sources.add(source);
     source.targets.add(running);
@@ -171,20 +174,20 @@ export class Job implements AsyncDisposable {
   }
 
   /**
-   * At capacity, a target displaces the newest one of an owner (a tenant's job and namespace) that
+   * At capacity, a target displaces the newest one of a tenant, job or namespace that
    * has more targets.
    */
-  #start(target: Target, owner: Owner): Running | undefined {
+  #start(target: Target, fairnessKey: FairnessKey): RunningTarget | undefined {
     const { targetShares } = this.#deps;
     if (!targetShares.fits(1)) {
-      const other = targetShares.itemsToEvictFor(owner, 1)?.newest();
+      const other = targetShares.itemsToEvictFor(fairnessKey, 1)?.newest();
       if (other === undefined) return undefined;
-      for (const source of other.sources) other.job.#markTruncated(source, other.loop.owner);
+      for (const source of other.sources) other.job.#markTruncated(source, other.loop.fairnessKey);
       other.job.#remove(other);
     }
-    const [loop, stop] = [new TargetLoop(target, owner, this.#deps), new AbortController()];
+    const [loop, stop] = [new TargetLoop(target, fairnessKey, this.#deps), new AbortController()];
     const running = { job: this, loop, stop, sources: new Set<Source>() };
-    targetShares.set(owner, running, 1);
+    targetShares.set(fairnessKey, running, 1);
     this.#running.set(target.key, running);
     this.#loops.spawn("target", () =>
       loop.run(stop.signal).catch((error: unknown) => {
@@ -194,17 +197,17 @@ export class Job implements AsyncDisposable {
     return running;
   }
 
-  #remove(running: Running): void {
+  #remove(running: RunningTarget): void {
     running.stop.abort();
     for (const source of running.sources) source.targets.delete(running);
     this.#running.delete(running.loop.target.key);
-    this.#deps.targetShares.set(running.loop.owner, running, 0);
+    this.#deps.targetShares.set(running.loop.fairnessKey, running, 0);
   }
 
-  #markTruncated(source: Source, owner: Owner): void {
+  #markTruncated(source: Source, fairnessKey: FairnessKey): void {
     if (this.#truncatedSources.size === 0)
       this.#deps.logger.warn("too many targets; raise -scrape.max-targets", { job: this.config.name });
-    this.#truncatedSources.set(source, owner);
+    this.#truncatedSources.set(source, fairnessKey);
   }
 
   #report(discovery: Discovery, problem: Problem | undefined): void {

@@ -1,7 +1,7 @@
 import { childController } from "@hearth/runtime";
 
 import { ScrapeError, type Problem } from "../problem.ts";
-import { Shares, type Owner } from "./shares.ts";
+import { FairShares, type FairnessKey } from "./fair-shares.ts";
 
 /** The memory of one profile, from its first byte until it is stored. */
 export interface Reservation extends Disposable {
@@ -11,35 +11,35 @@ export interface Reservation extends Disposable {
 }
 
 /**
- * Bounds the memory of profiles in flight. When it is full, whoever uses the most gives up its
- * largest profile, so that targets which send a lot slowly cannot starve the others.
+ * Bounds the memory of profiles in flight. When it is full, we evict the largest profile of whoever
+ * uses the most, so that targets which send a lot slowly cannot starve the others.
  */
 export class Buffers {
-  readonly #bytes: Shares<(error: ScrapeError) => void>;
+  readonly #bytes: FairShares<(error: ScrapeError) => void>;
 
   constructor(maxBytes: number) {
-    this.#bytes = new Shares(maxBytes);
+    this.#bytes = new FairShares(maxBytes);
   }
 
   get usedBytes(): number {
     return this.#bytes.total;
   }
 
-  reserve(owner: Owner, parent: AbortSignal): Reservation {
+  reserve(fairnessKey: FairnessKey, parent: AbortSignal): Reservation {
     const controller = childController(parent);
-    const giveUp = (error: ScrapeError): void => {
-      this.#bytes.set(owner, giveUp, 0);
+    const evict = (error: ScrapeError): void => {
+      this.#bytes.set(fairnessKey, evict, 0);
       controller.abort(error);
     };
     return {
       signal: controller.signal,
       resize: (sizeBytes) => {
         if (controller.signal.aborted) return;
-        this.#bytes.set(owner, giveUp, sizeBytes);
+        this.#bytes.set(fairnessKey, evict, sizeBytes);
         while (!this.#bytes.fits(0)) this.#bytes.largest()!.largest()!(this.#overloaded());
       },
       [Symbol.dispose]: () => {
-        this.#bytes.set(owner, giveUp, 0);
+        this.#bytes.set(fairnessKey, evict, 0);
         controller[Symbol.dispose]();
       },
     };
@@ -55,22 +55,22 @@ export class Buffers {
 }
 
 export interface BaselineHolder {
-  readonly owner: Owner;
+  readonly fairnessKey: FairnessKey;
   /** Forgets the baseline, and frees its memory. */
   dropBaseline(): void;
 }
 
 /**
  * Bounds the memory of baselines: the totals of each target's previous scrape. A baseline that does
- * not fit displaces those of an owner (a tenant's job and namespace) that uses more, or else is
+ * not fit displaces those of a tenant, job or namespace that uses more, or else is
  * rejected. Evicting the oldest instead would always hit the target that is scraped next, so that
  * no target would get a delta.
  */
 export class BaselineMemory {
-  readonly #bytes: Shares<BaselineHolder>;
+  readonly #bytes: FairShares<BaselineHolder>;
 
   constructor(maxBytes: number) {
-    this.#bytes = new Shares(maxBytes);
+    this.#bytes = new FairShares(maxBytes);
   }
 
   get usedBytes(): number {
@@ -79,9 +79,9 @@ export class BaselineMemory {
 
   /** Frees a target's memory, and reserves some for its next baseline or returns why it cannot. */
   replace(target: BaselineHolder, sizeBytes: number): Problem | undefined {
-    this.#bytes.set(target.owner, target, 0);
-    if (this.#evictFor(target.owner, sizeBytes)) {
-      this.#bytes.set(target.owner, target, sizeBytes);
+    this.#bytes.set(target.fairnessKey, target, 0);
+    if (this.#evictFor(target.fairnessKey, sizeBytes)) {
+      this.#bytes.set(target.fairnessKey, target, sizeBytes);
       return undefined;
     }
     return {
@@ -91,10 +91,10 @@ export class BaselineMemory {
     };
   }
 
-  #evictFor(owner: Owner, sizeBytes: number): boolean {
+  #evictFor(fairnessKey: FairnessKey, sizeBytes: number): boolean {
     if (sizeBytes > this.#bytes.capacity / 8) return false;
     while (!this.#bytes.fits(sizeBytes)) {
-      const other = this.#bytes.itemsToEvictFor(owner, sizeBytes)?.oldest();
+      const other = this.#bytes.itemsToEvictFor(fairnessKey, sizeBytes)?.oldest();
       if (other === undefined) return false;
       other.dropBaseline();
     }

@@ -2,7 +2,7 @@ import { createClient, type Transport } from "@connectrpc/connect";
 import { ScraperService, type Replica } from "@hearth/proto/hearth/scraper/v1";
 import type { Clock, Random } from "@hearth/runtime";
 
-import { ownerOf } from "./slots.ts";
+import { replicaFor } from "./schedule.ts";
 
 type Greeting = Pick<Replica, "id" | "jobs">;
 
@@ -40,7 +40,7 @@ export class Replicas {
 
   owns(job: string, address: string): boolean {
     const others = [...this.#others].filter(([, { jobs }]) => jobs.has(job)).map(([id]) => id);
-    return others.length === 0 || ownerOf(address, [this.id, ...others]) === this.id;
+    return others.length === 0 || replicaFor(address, [this.id, ...others]) === this.id;
   }
 
   /** Notes another replica's greeting, and returns this one's. */

@@ -30,19 +30,19 @@ export function listTargets(jobs: readonly Job[], otherProblems: readonly Proble
 function describe(job: Job, { target, last, problem }: TargetLoop) {
   return {
     job: job.config.name,
-    serviceName: cut(labelValue(target.labels, "service_name")),
-    instance: cut(labelValue(target.labels, "instance")),
-    profile: cut(labelValue(target.labels, "__name__")),
-    url: cut(target.url.split("?", 1)[0]!),
+    serviceName: truncated(labelValue(target.labels, "service_name")),
+    instance: truncated(labelValue(target.labels, "instance")),
+    profile: truncated(labelValue(target.labels, "__name__")),
+    url: truncated(target.url.split("?", 1)[0]!),
     lastScrapeMs: BigInt(Math.floor(last?.endMs ?? 0)),
     ...(problem && { problem: shortened(problem) }),
   };
 }
 
 function shortened(problem: Problem): Problem {
-  return { ...problem, message: cut(problem.message) };
+  return { ...problem, message: truncated(problem.message) };
 }
 
-function cut(text: string): string {
+function truncated(text: string): string {
   return text.length <= MAX_TEXT_CHARACTERS ? text : `${text.slice(0, MAX_TEXT_CHARACTERS).toWellFormed()}…`;
 }

@@ -14,8 +14,8 @@ import type { Target } from "../targets/target.ts";
 import type { BaselineMemory, Buffers, Reservation } from "./memory.ts";
 import { pushProfile } from "./push-profile.ts";
 import type { Replicas } from "./replicas.ts";
-import type { Owner } from "./shares.ts";
-import { nextSlotMs, recordingSeconds } from "./slots.ts";
+import type { FairnessKey } from "./fair-shares.ts";
+import { nextIntervalStartMs, recordingSeconds } from "./schedule.ts";
 
 const MAX_CLOCK_REWIND_MS = 60_000;
 
@@ -23,7 +23,11 @@ export interface LoopDeps {
   readonly job: JobConfig;
   readonly get: Get;
   readonly distributor: Transport;
-  readonly prepare: (task: ScrapeTask, owner: Owner, signal: AbortSignal) => Promise<PreparedScrape>;
+  readonly prepare: (
+    task: ScrapeTask,
+    fairnessKey: FairnessKey,
+    signal: AbortSignal,
+  ) => Promise<PreparedScrape>;
   readonly replicas: Pick<Replicas, "owns">;
   /** Whether other replicas may exist. */
   readonly isReplicated: boolean;
@@ -39,27 +43,27 @@ export interface LoopDeps {
 }
 
 export interface LastScrape {
-  readonly slotMs: number;
+  readonly scheduledMs: number;
   readonly endMs: number;
   readonly problem: Problem | undefined;
 }
 
 /**
- * Scrapes one target in every slot (scrape interval) in which this replica is responsible for it.
+ * Scrapes one target in every scrape interval in which this replica is responsible for it.
  * The totals of a scrape are kept as the baseline, which the next scrape subtracts to get a delta.
  */
 export class TargetLoop {
   readonly target: Target;
   /** The tenant, job and namespace that the target's memory is charged to. */
-  readonly owner: Owner;
-  /** Whether this replica was responsible when the current slot began. */
+  readonly fairnessKey: FairnessKey;
+  /** Whether this replica was responsible when the current interval began. */
   isOwned: boolean;
   last: LastScrape | undefined;
   readonly #deps: LoopDeps;
   #baseline: TimedBaseline | undefined;
 
-  constructor(target: Target, owner: Owner, deps: LoopDeps) {
-    this.owner = owner;
+  constructor(target: Target, fairnessKey: FairnessKey, deps: LoopDeps) {
+    this.fairnessKey = fairnessKey;
     this.target = target;
     this.#deps = deps;
     this.isOwned = deps.replicas.owns(deps.job.name, target.address);
@@ -78,86 +82,91 @@ export class TargetLoop {
     const { clock, job, replicas, metrics } = this.#deps;
     const { address } = this.target;
     try {
-      // Slots only advance, even if the clock is set back a little, so none is scraped twice.
-      for (let slotMs = nextSlotMs(address, job.intervalMs, clock.nowMs()); ;) {
-        while (clock.nowMs() < slotMs && !this.#isFarAhead(slotMs))
-          await clock.sleep(slotMs - clock.nowMs(), stop);
+      // Intervals only advance, even if the clock is set back a little, so none is scraped twice.
+      for (let scheduledMs = nextIntervalStartMs(address, job.intervalMs, clock.nowMs()); ;) {
+        while (clock.nowMs() < scheduledMs && !this.#isFarAhead(scheduledMs))
+          await clock.sleep(scheduledMs - clock.nowMs(), stop);
         stop.throwIfAborted();
-        if (this.#isFarAhead(slotMs)) {
+        if (this.#isFarAhead(scheduledMs)) {
           this.#setBaseline(undefined);
-          slotMs = nextSlotMs(address, job.intervalMs, clock.nowMs());
+          scheduledMs = nextIntervalStartMs(address, job.intervalMs, clock.nowMs());
           continue;
         }
         this.isOwned = replicas.owns(job.name, address);
-        const currentMs = this.#openSlotMs();
+        const currentMs = this.#currentIntervalStartMs();
         if (!this.isOwned || this.target.problem) {
           this.#setBaseline(undefined);
           this.last = undefined;
-        } else if (currentMs > slotMs)
-          metrics.missedSlots.inc({ scrape_job: job.name }, (currentMs - slotMs) / job.intervalMs);
-        else await this.#startScrape(slotMs, stop);
-        slotMs = Math.max(currentMs, slotMs + job.intervalMs);
+        } else if (currentMs > scheduledMs)
+          metrics.missedScrapes.inc({ scrape_job: job.name }, (currentMs - scheduledMs) / job.intervalMs);
+        else await this.#startScrape(scheduledMs, stop);
+        scheduledMs = Math.max(currentMs, scheduledMs + job.intervalMs);
       }
     } finally {
       this.#setBaseline(undefined);
     }
   }
 
-  /** Returns whether the clock has been set back too far to wait for a slot. */
-  #isFarAhead(slotMs: number): boolean {
+  /** Returns whether the clock has been set back too far to wait for an interval. */
+  #isFarAhead(scheduledMs: number): boolean {
     const { clock, job } = this.#deps;
-    return slotMs > clock.nowMs() + job.intervalMs + MAX_CLOCK_REWIND_MS;
+    return scheduledMs > clock.nowMs() + job.intervalMs + MAX_CLOCK_REWIND_MS;
   }
 
-  /** Returns the first slot in which a scrape can still begin, which is until its middle. */
-  #openSlotMs(): number {
+  /**
+   * Returns the start of the first interval that is at most half over, and can still be scraped.
+   */
+  #currentIntervalStartMs(): number {
     const { clock, job } = this.#deps;
-    return nextSlotMs(this.target.address, job.intervalMs, clock.nowMs() - job.intervalMs / 2 - 1);
+    return nextIntervalStartMs(this.target.address, job.intervalMs, clock.nowMs() - job.intervalMs / 2 - 1);
   }
 
   /** Resolves before the push ends, so that a slow distributor does not delay the next scrape. */
-  #startScrape(slotMs: number, stop: AbortSignal): Promise<void> {
+  #startScrape(scheduledMs: number, stop: AbortSignal): Promise<void> {
     const { buffers, scrapes } = this.#deps;
     const prepared = Promise.withResolvers<void>();
     scrapes.spawn("scrape", async (shutdown) => {
-      using memory = buffers.reserve(this.owner, shutdown);
+      using memory = buffers.reserve(this.fairnessKey, shutdown);
       try {
-        const { profile, problem } = await this.#fetch(slotMs, memory, stop).finally(prepared.resolve);
+        const { profile, problem } = await this.#fetch(scheduledMs, memory, stop).finally(prepared.resolve);
         memory.resize(profile?.length ?? 0);
         if (profile) await pushProfile(this.target, profile, this.#deps, memory.signal);
-        this.#recordResult(slotMs, problem);
+        this.#recordResult(scheduledMs, problem);
       } catch (error) {
-        if (error instanceof ScrapeError || !stop.aborted) this.#recordResult(slotMs, problemOf(error));
+        if (error instanceof ScrapeError || !stop.aborted) this.#recordResult(scheduledMs, problemOf(error));
       }
     });
     return prepared.promise;
   }
 
   async #fetch(
-    slotMs: number,
+    scheduledMs: number,
     memory: Reservation,
     stop: AbortSignal,
   ): Promise<{ profile: Uint8Array | undefined; problem: Problem | undefined }> {
     const { job, prepare, isReplicated, maxProfileBytes, metrics } = this.#deps;
     const { intervalMs } = job;
-    const { requestedMs, ...response } = await this.#download(slotMs, memory, stop);
-    const slotCount = Math.max(1, (this.#openSlotMs() - slotMs) / intervalMs);
+    const { requestedMs, ...response } = await this.#download(scheduledMs, memory, stop);
+    const intervalCount = Math.max(1, (this.#currentIntervalStartMs() - scheduledMs) / intervalMs);
     const valueKind =
-      this.target.valueKind === "recording" ? { requestedMs, intervalMs, slotCount } : this.target.valueKind;
-    // A delta cannot span a missed slot if another replica may have stored that slot. Nor can we
-    // tell when godeltaprof's delta begins, since a failed request may or may not have reset it.
+      this.target.valueKind === "recording"
+        ? { requestedMs, intervalMs, intervalCount }
+        : this.target.valueKind;
+    // A delta cannot span a missed interval if another replica may have stored that interval. Nor
+    // can we tell when godeltaprof's delta begins, since a failed request may or may not have reset
+    // it.
     const maySpan = !isReplicated && valueKind === "totals";
-    const hasGap = !maySpan && (this.#baseline?.timeMs ?? Infinity) < slotMs - intervalMs;
+    const hasGap = !maySpan && (this.#baseline?.timeMs ?? Infinity) < scheduledMs - intervalMs;
     const previous = hasGap ? undefined : this.#baseline;
     const task = {
       ...response,
       maxSizeBytes: maxProfileBytes,
-      timeMs: slotMs,
+      timeMs: scheduledMs,
       intervalMs,
       valueKind,
       previous,
     };
-    const result = await prepare(task, this.owner, memory.signal);
+    const result = await prepare(task, this.fairnessKey, memory.signal);
     if (result.type === "rejected") throw new ScrapeError(result.problem);
     if (result.outcome !== undefined && result.outcome !== "delta")
       metrics.baselines.inc({ scrape_job: job.name, reason: hasGap ? "gap" : result.outcome });
@@ -165,7 +174,7 @@ export class TargetLoop {
   }
 
   async #download(
-    slotMs: number,
+    scheduledMs: number,
     memory: Reservation,
     stop: AbortSignal,
   ): Promise<Download & { requestedMs: number }> {
@@ -173,7 +182,7 @@ export class TargetLoop {
     const url = new URL(this.target.url);
     let requestedMs = 0;
     if (this.target.valueKind === "recording") {
-      const most = recordingSeconds(job.intervalMs, clock.nowMs() - slotMs);
+      const most = recordingSeconds(job.intervalMs, clock.nowMs() - scheduledMs);
       const wanted = Math.floor(Number(url.searchParams.get("seconds")));
       const seconds = wanted > 0 ? Math.min(wanted, most) : most;
       url.searchParams.set("seconds", String(seconds));
@@ -181,7 +190,7 @@ export class TargetLoop {
     }
     const timeoutMs = job.entry.scrape_timeout + requestedMs;
     const reserve = (sizeBytes: number): void => memory.resize(sizeBytes);
-    const limits = { timeoutMs, maxBytes: maxProfileBytes, fairnessKey: this.owner.group, reserve };
+    const limits = { timeoutMs, maxBytes: maxProfileBytes, fairnessKey: this.fairnessKey.group, reserve };
     using either = childController(stop);
     memory.signal.addEventListener("abort", () => either.abort(memory.signal.reason), { once: true });
     return { ...(await download(url, limits, this.#deps, either.signal)), requestedMs };
@@ -194,7 +203,7 @@ export class TargetLoop {
     return problem;
   }
 
-  #recordResult(slotMs: number, problem: Problem | undefined): void {
+  #recordResult(scheduledMs: number, problem: Problem | undefined): void {
     const { job, clock, metrics, logger } = this.#deps;
     metrics.scrapes.inc({ scrape_job: job.name, result: problem?.reason ?? "success" });
     if (problem && problem.reason !== this.last?.problem?.reason) {
@@ -204,8 +213,8 @@ export class TargetLoop {
       const { message, remedy } = problem;
       logger.warn("scrape failed", { job: job.name, instance, profile, problem: message, remedy });
     }
-    if (!this.last || slotMs > this.last.slotMs || this.#isFarAhead(this.last.slotMs))
-      this.last = { slotMs, endMs: clock.nowMs(), problem };
+    if (!this.last || scheduledMs > this.last.scheduledMs || this.#isFarAhead(this.last.scheduledMs))
+      this.last = { scheduledMs, endMs: clock.nowMs(), problem };
   }
 }
 

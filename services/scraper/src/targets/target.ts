@@ -11,7 +11,7 @@ export interface Candidate {
   /** The only profile to scrape. By default, all that the job enables are scraped. */
   readonly profile?: string;
   /** Changes when the program restarts, if discovery can tell. */
-  readonly incarnation?: string;
+  readonly runId?: string;
   readonly problem?: Problem;
 }
 
@@ -70,7 +70,7 @@ function toTarget(
     { name: "instance", value: address },
     { name: "service_name", value: defaultServiceName(values) },
   ]);
-  const key = JSON.stringify([url?.href, candidate.incarnation, labels.map(Object.values)]);
+  const key = JSON.stringify([url?.href, candidate.runId, labels.map(Object.values)]);
   if (key.length > MAX_KEY_CHARACTERS) return oversized(address, labels);
   const problem = candidate.problem ?? (url ? undefined : invalidUrl(values));
   return {

@@ -98,7 +98,7 @@ export function startMemoryWatch(
     clock,
     memoryPool,
     // Without a limit, speed matters more than a few megabytes of buffers.
-    memory: limitBytes > 0 ? processMemory : { ...processMemory, tidy() {} },
+    memory: limitBytes > 0 ? processMemory : { ...processMemory, collectYoung() {} },
     threads,
     onAction: (action) => metrics.actions.inc({ action }),
   });

@@ -1,7 +1,7 @@
 import { ResourcePool } from "@hearth/runtime";
 
-/** The party that a target belongs to. */
-export interface Owner {
+/** Says whom a target's use of limited resources is charged to. */
+export interface FairnessKey {
   readonly tenant: string;
   /** The job, and for a pod also its namespace. No two tenants have the same group. */
   readonly group: string;
@@ -11,7 +11,7 @@ export interface Owner {
  * Divides a capacity among tenants, and each tenant's part among its groups. Anybody may use what
  * is free, but has to give it back when somebody with less needs it.
  */
-export class Shares<Item> {
+export class FairShares<Item> {
   readonly #tenants: ResourcePool;
   readonly #groups = new Map<string, ResourcePool>();
   readonly #items = new Map<string, ResourcePool<Item>>();
@@ -33,7 +33,7 @@ export class Shares<Item> {
   }
 
   /** Replaces what is recorded for an item. An amount of 0 removes the item. */
-  set({ tenant, group }: Owner, item: Item, amount: number): void {
+  set({ tenant, group }: FairnessKey, item: Item, amount: number): void {
     const groups = this.#groups.get(tenant) ?? new ResourcePool();
     const items = this.#items.get(group) ?? new ResourcePool<Item>();
     items.set(item, amount);
@@ -51,14 +51,14 @@ export class Shares<Item> {
   }
 
   /**
-   * Returns the items of the group that has to make room if `owner` needs `amount` more. Only a
-   * tenant or group that has more than `owner` would then have must make room, so capacity never
-   * moves back and forth.
+   * Returns the items of the group that has to make room if `fairnessKey` needs `amount` more. Only
+   * a tenant or group that has more than `fairnessKey` would then have must make room, so capacity
+   * never moves back and forth.
    */
-  itemsToEvictFor({ tenant, group }: Owner, amount: number): ResourcePool<Item> | undefined {
+  itemsToEvictFor({ tenant, group }: FairnessKey, amount: number): ResourcePool<Item> | undefined {
     const tenants = this.#tenants;
-    const richest = tenants.largest() ?? tenant;
-    if (tenants.usedBy(richest) > tenants.usedBy(tenant) + amount) return this.#largestOf(richest);
+    const largest = tenants.largest() ?? tenant;
+    if (tenants.usedBy(largest) > tenants.usedBy(tenant) + amount) return this.#largestOf(largest);
     const items = this.#largestOf(tenant);
     return items && items.total > (this.#items.get(group)?.total ?? 0) + amount ? items : undefined;
   }

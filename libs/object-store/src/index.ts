@@ -2,7 +2,6 @@ export { accessSteps, checkReadAccess } from "./access-check.ts";
 export { ignoresCase } from "./filesystem/bucket-folder.ts";
 export { FilesystemObjectStore } from "./filesystem/filesystem-object-store.ts";
 export { InstrumentedObjectStore, objectStoreMetrics } from "./instrumented-object-store.ts";
-export { compareKeys } from "./key.ts";
 export {
   ASYNC_QUERIES_PREFIX,
   asyncQueriesFolder,
@@ -52,7 +51,6 @@ export {
   ObjectUnreadableError,
   putIfAbsent,
   type ByteRange,
-  type ListEntry,
   type ListOptions,
   type ObjectInfo,
   type ObjectStore,

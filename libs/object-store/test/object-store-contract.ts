@@ -8,14 +8,9 @@ import { Semaphore } from "@hearth/runtime";
 import { settled } from "@hearth/testing";
 import fc from "fast-check";
 
-import {
-  compareKeys,
-  ObjectExistsError,
-  ObjectNotFoundError,
-  type ListEntry,
-  type ListOptions,
-  type ObjectStore,
-} from "../src/index.ts";
+import { ObjectExistsError, ObjectNotFoundError, type ListOptions, type ObjectStore } from "../src/index.ts";
+import type { ListEntry } from "../src/object-store.ts";
+import { compareKeys } from "../src/key.ts";
 import { PAGE_ENTRIES } from "../src/remote/bucket-client.ts";
 
 export interface StoreUnderTest {

@@ -19,7 +19,7 @@ export function singleTenant({ values }: HandlerContext): string {
 }
 
 /** The context key for the sender of a call from a client. The server sets it. */
-export const callerKey: ContextKey<Caller | undefined> = createContextKey<Caller | undefined>(undefined, {
+export const callerKey = createContextKey<Caller | undefined>(undefined, {
   description: "caller",
 });
 

@@ -1,15 +1,6 @@
 import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import type { Clock } from "@hearth/runtime";
-import {
-  buckets,
-  counter,
-  type Counter,
-  gauge,
-  histogram,
-  type Gauge,
-  type Histogram,
-  type MetricRegistry,
-} from "@hearth/telemetry";
+import { buckets, counter, gauge, histogram, type MetricRegistry } from "@hearth/telemetry";
 
 import { toConnectError } from "./error-mapping.ts";
 import { methodPath } from "./service-registration.ts";
@@ -18,14 +9,7 @@ import { methodPath } from "./service-registration.ts";
  * Metrics for all requests that a process serves. They cover both RPCs and plain HTTP routes, on
  * all listeners.
  */
-export interface RequestMetrics {
-  readonly requestSeconds: Histogram<"method" | "route" | "status_code" | "ws">;
-  readonly requestBytes: Histogram<"method" | "route">;
-  readonly responseBytes: Histogram<"method" | "route">;
-  readonly inflightRequests: Gauge<"method" | "route">;
-  readonly connectionsCut: Counter<"limit" | "authenticated">;
-  readonly responsesCut: Counter;
-}
+export type RequestMetrics = ReturnType<typeof requestMetrics>;
 
 /**
  * Defines the request metrics under the names that dashboards expect. Call this function once per
@@ -33,7 +17,7 @@ export interface RequestMetrics {
  *
  * @throws if called twice.
  */
-export function requestMetrics(registry: MetricRegistry): RequestMetrics {
+export function requestMetrics(registry: MetricRegistry) {
   return registry.define({
     requestSeconds: histogram(
       "request_duration_seconds",

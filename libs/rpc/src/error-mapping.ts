@@ -63,13 +63,8 @@ export function retryAfterSeconds(retryAfterMs: number): string {
   return String(Math.max(1, Math.ceil(retryAfterMs / 1000)));
 }
 
-/**
- * Returns the HTTP status for an error code. Connect calls and plain HTTP routes use the same
- * mapping.
- */
-export function httpStatusOf(code: Code): number {
-  return codeToHttpStatus(code);
-}
+/** Connect calls and plain HTTP routes map error codes to HTTP statuses in the same way. */
+export const httpStatusOf = codeToHttpStatus;
 
 /**
  * Converts the error from a failed remote call to a `DomainError`. Anything other than a

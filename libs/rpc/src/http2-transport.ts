@@ -5,29 +5,16 @@ import { connect as connectTls } from "node:tls";
 import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 
-import { type CallToken, tokenHeader, tokenRejection } from "./call-token.ts";
+import { tokenHeader, tokenRejection } from "./call-token.ts";
 import { binaryOptions } from "./codec-options.ts";
 import { toConnectError } from "./error-mapping.ts";
-import { type ClientTls, type ClosableTransport, tlsOptions } from "./undici-transport.ts";
+import { type ClosableTransport, tlsOptions, type UndiciTransportSettings } from "./undici-transport.ts";
 
-export interface Http2TransportSettings {
-  /**
-   * The server's origin: `http://host:port`, or `https://host:port` if {@link
-   * Http2TransportSettings.tls} is set.
-   */
-  readonly origin: string;
-  /** Time limit for connecting, including the TLS handshake. */
-  readonly connectTimeoutMs: number;
-  /** The maximum size of a response message. */
-  readonly readMaxBytes: number;
-  /**
-   * The certificates for mutual TLS. They are required for an `https` origin and must be omitted
-   * for an `http` origin.
-   */
-  readonly tls?: ClientTls;
-  /** The token to send to an internal port. */
-  readonly token?: CallToken | undefined;
-}
+/** Set `tls` exactly if `origin` has the scheme `https`. */
+export type Http2TransportSettings = Pick<
+  UndiciTransportSettings,
+  "origin" | "connectTimeoutMs" | "readMaxBytes" | "tls" | "token"
+>;
 
 /**
  * Creates a transport that makes binary, uncompressed Connect calls over one HTTP/2 connection. It

@@ -1,5 +1,5 @@
 import type { Message } from "@bufbuild/protobuf";
-import { type ContextKey, createContextKey, type Interceptor } from "@connectrpc/connect";
+import { createContextKey, type Interceptor } from "@connectrpc/connect";
 
 /** A large request message that our server decoded directly, bypassing Connect's decoder. */
 export interface ReceivedMessage {
@@ -18,9 +18,9 @@ export interface ReceivedMessage {
  * the server gives Connect an empty body, and {@link receivedMessageInterceptor} later swaps in the
  * real message.
  */
-export const receivedMessageKey: ContextKey<ReceivedMessage | undefined> = createContextKey<
-  ReceivedMessage | undefined
->(undefined, { description: "received message" });
+export const receivedMessageKey = createContextKey<ReceivedMessage | undefined>(undefined, {
+  description: "received message",
+});
 
 /**
  * Returns an interceptor that replaces the request's message with the message that the server has

@@ -84,15 +84,7 @@ export function implement<S extends DescService>(
   implementation: Partial<ServiceImpl<S>>,
   options: ServiceOptions<NoInfer<S>> = {},
 ): ServiceRegistration {
-  return {
-    service,
-    implementation,
-    readMaxBytes: options.readMaxBytes,
-    jsonToBinary: options.jsonToBinary,
-    decompressesZstd: options.decompressesZstd,
-    checkHeaders: options.checkHeaders,
-    roles: options.roles,
-  };
+  return { service, implementation, readMaxBytes: undefined, ...options };
 }
 
 /**

@@ -1,13 +1,11 @@
 import { createServiceImplSpec, type MethodImplSpec } from "@connectrpc/connect";
 
-import { type JsonToBinary, methodPath, type ServiceRegistration } from "./service-registration.ts";
+import { methodPath, type ServiceRegistration } from "./service-registration.ts";
 
 /** A unary RPC method, together with its handler and its request settings. */
-export interface UnaryMethod {
+export interface UnaryMethod extends Pick<ServiceRegistration, "jsonToBinary" | "decompressesZstd"> {
   readonly spec: MethodImplSpec & { kind: "unary" };
   readonly readMaxBytes: number;
-  readonly jsonToBinary: JsonToBinary | undefined;
-  readonly decompressesZstd: boolean | undefined;
 }
 
 /**
@@ -19,22 +17,15 @@ export function unaryMethods(
   readMaxBytes: number,
 ): ReadonlyMap<string, UnaryMethod> {
   const methods = new Map<string, UnaryMethod>();
-  for (const {
-    service,
-    implementation,
-    readMaxBytes: own,
-    jsonToBinary,
-    decompressesZstd,
-  } of registrations) {
-    for (const spec of Object.values(createServiceImplSpec(service, implementation).methods)) {
-      if (spec.kind !== "unary") continue;
-      methods.set(methodPath(spec.method), {
-        spec,
-        readMaxBytes: own ?? readMaxBytes,
-        jsonToBinary,
-        decompressesZstd,
-      });
-    }
+  for (const registration of registrations) {
+    const { service, implementation, jsonToBinary, decompressesZstd } = registration;
+    const settings = {
+      readMaxBytes: registration.readMaxBytes ?? readMaxBytes,
+      jsonToBinary,
+      decompressesZstd,
+    };
+    for (const spec of Object.values(createServiceImplSpec(service, implementation).methods))
+      if (spec.kind === "unary") methods.set(methodPath(spec.method), { spec, ...settings });
   }
   return methods;
 }

@@ -13,10 +13,7 @@ import { encodeRequest } from "./encode-request.ts";
 import { methodPath } from "./service-registration.ts";
 
 export interface UndiciTransportSettings {
-  /**
-   * The server's origin: `http://host:port`, or `https://host:port` if {@link
-   * UndiciTransportSettings.tls} is set.
-   */
+  /** The server's origin: `http://host:port`, or `https://host:port` if `tls` is set. */
   readonly origin: string;
   /** A Unix socket to connect to, instead of the host and port in `origin`. */
   readonly socketPath?: string;
@@ -25,6 +22,7 @@ export interface UndiciTransportSettings {
    * Additional calls wait until a connection is free or their deadline passes.
    */
   readonly maxConnections: number;
+  /** Time limit for connecting, including the TLS handshake. */
   readonly connectTimeoutMs: number;
   /** The timeout for calls that do not specify their own. */
   readonly defaultTimeoutMs: number;

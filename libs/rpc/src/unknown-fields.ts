@@ -5,7 +5,7 @@
  */
 import type { DescEnum, DescField, DescMessage } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { type ContextKey, createContextKey, type HandlerContext } from "@connectrpc/connect";
+import { createContextKey, type HandlerContext } from "@connectrpc/connect";
 import { InvalidArgumentError } from "@hearth/errors";
 
 import { gzipCompression } from "./gzip.ts";
@@ -17,10 +17,9 @@ export interface SentMessage {
 }
 
 /** The context key under which the server keeps the message of a POST request. */
-export const sentMessageKey: ContextKey<SentMessage | undefined> = createContextKey<SentMessage | undefined>(
-  undefined,
-  { description: "sent message" },
-);
+export const sentMessageKey = createContextKey<SentMessage | undefined>(undefined, {
+  description: "sent message",
+});
 
 /** The search stops after this many unknown fields, because their list must fit into a header. */
 const MAX_LISTED = 10;
@@ -58,9 +57,7 @@ function searchWellFormed(schema: DescMessage, bytes: Uint8Array, found: Set<str
         reason: "invalid_request",
         problem: `parse binary: a field of ${schema.typeName} has the wrong wire type`,
       },
-      {
-        cause: error,
-      },
+      { cause: error },
     );
   }
 }

@@ -19,7 +19,8 @@ export function throwIfAborted(signal: AbortSignal): void {
  */
 export async function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   if (signal.aborted) {
-    work.catch(ignore);
+    // The caller gets the abort reason, so nobody needs the error of the work.
+    work.catch(() => {});
     throw abortReason(signal);
   }
   const { promise: aborted, reject } = Promise.withResolvers<never>();
@@ -42,22 +43,11 @@ export async function* itemsUntilAborted<T>(
 ): AsyncGenerator<T> {
   const items = source[Symbol.asyncIterator]();
   for (;;) {
-    const next = await nextUntilAborted(items, signal);
+    const next = await untilAborted(items.next(), signal).catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
     if (next?.done !== false) return;
     yield next.value;
-  }
-}
-
-/** Returns the iterator's next result, or undefined if the signal aborts first. */
-async function nextUntilAborted<T>(
-  items: AsyncIterator<T>,
-  signal: AbortSignal,
-): Promise<IteratorResult<T> | undefined> {
-  try {
-    return await untilAborted(items.next(), signal);
-  } catch (error) {
-    if (signal.aborted) return undefined;
-    throw error;
   }
 }
 
@@ -67,8 +57,4 @@ async function nextUntilAborted<T>(
 export function abortReason(signal: AbortSignal): Error {
   const reason: unknown = signal.reason;
   return types.isNativeError(reason) ? reason : new CanceledError("canceled", { cause: reason });
-}
-
-function ignore(): void {
-  // The caller has already received the abort reason, so nobody needs this error.
 }

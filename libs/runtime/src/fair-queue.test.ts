@@ -30,11 +30,11 @@ describe("FairQueue", () => {
 
   it("keeps the place of a fairness key that was skipped", () => {
     const { queue, tasks } = queueOf(["a", "b", "c"]);
-    expect([queue.take(new Set(["a"])), queue.take(), queue.take(new Set(["c"]))]).toEqual([
-      tasks[1],
-      tasks[0],
-      undefined,
-    ]);
+    expect([
+      queue.takeIf(({ fairnessKey }) => fairnessKey !== "a"),
+      queue.take(),
+      queue.takeIf(({ fairnessKey }) => fairnessKey !== "c"),
+    ]).toEqual([tasks[1], tasks[0], undefined]);
   });
 
   it("drops a task only while it waits", () => {

@@ -25,12 +25,9 @@ export class FairQueue<T extends { readonly fairnessKey: string }> {
     else queue.push(task);
   }
 
-  /**
-   * Removes and returns the next task, skipping the keys in `except`. Returns undefined if no
-   * eligible task is waiting.
-   */
-  take(except?: ReadonlySet<string>): T | undefined {
-    return this.takeIf(({ fairnessKey }) => except?.has(fairnessKey) !== true);
+  /** Removes and returns the next task, or undefined if none is waiting. */
+  take(): T | undefined {
+    return this.takeIf(() => true);
   }
 
   /** Like {@link take}, but skips the keys whose next task is not eligible. */

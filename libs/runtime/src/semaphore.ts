@@ -1,5 +1,3 @@
-import { CanceledError } from "@hearth/errors";
-
 import { abortReason } from "./abort.ts";
 
 /**
@@ -43,7 +41,7 @@ export class Semaphore {
       };
       const onAbort = (): void => {
         this.#waiting.delete(grant);
-        reject(signal ? abortReason(signal) : new CanceledError("canceled"));
+        reject(abortReason(signal!));
       };
       this.#waiting.add(grant);
       signal?.addEventListener("abort", onAbort, { once: true });

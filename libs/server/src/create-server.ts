@@ -35,11 +35,11 @@ import { reportEvictedResponses, ResponseMemory } from "./limits/response-memory
 import { requestPath } from "./routing/request-path.ts";
 import { RequestMemory } from "./limits/request-memory.ts";
 import { admission } from "./limits/admission.ts";
-import { rpcOptions, rpcRoutes, type RpcRoutesOptions } from "./routing/rpc-routes.ts";
+import { type CallBounds, rpcOptions, rpcRoutes, type RpcRoutesOptions } from "./routing/rpc-routes.ts";
 import { traceRequests } from "./observation/trace-requests.ts";
 import { addDefaultContentType } from "./routing/untyped-bodies.ts";
 
-export interface ListenerSettings {
+export interface ListenerSettings extends CallBounds {
   /** The address to listen on, or an empty string to listen on all IPv6 and IPv4 addresses. */
   readonly host: string;
   /**
@@ -56,26 +56,12 @@ export interface ListenerSettings {
    */
   readonly trustedHosts?: readonly string[];
   /**
-   * The maximum size of a request body on plain HTTP routes. It also limits RPC messages, unless
-   * the service sets its own limit.
-   */
-  readonly readMaxBytes: number;
-  /**
    * The maximum total size of the request bodies held in memory at any one time. It applies only to
    * client-facing listeners. If it is 0 or omitted, there is no limit.
    */
   readonly maxRequestMemoryBytes?: number;
   /** Like `maxRequestMemoryBytes`, for the responses that clients have not read yet. */
   readonly maxResponseMemoryBytes?: number;
-  /** The maximum size of the response to a client's unary call. By default, there is no limit. */
-  readonly maxResponseBytes?: number;
-  /**
-   * The maximum number of fields in a message from a client, counting the fields of nested messages
-   * too. Defaults to 50,000.
-   */
-  readonly maxMessageFields?: number;
-  /** The maximum duration of a unary call. */
-  readonly maxCallMs: number;
   /** How long the server waits for pending requests during shutdown before it aborts them. */
   readonly gracefulShutdownTimeoutMs: number;
   /** If this is absent, connections are not encrypted. */

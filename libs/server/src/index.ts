@@ -10,7 +10,6 @@ export {
   type Routes,
   type ServerDeps,
 } from "./create-server.ts";
-export { DualProtocolServer, type ConnectionLimits } from "./connections/dual-protocol-server.ts";
 export { limitConnections } from "./connections/connection-limit.ts";
 export type { OpenConnections } from "./connections/open-connections.ts";
 export { HealthStatus } from "./operations/health.ts";

@@ -12,7 +12,8 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 
-import { defaultLimits, needs, DualProtocolServer, replaceReadTimeout } from "../src/index.ts";
+import { defaultLimits, needs, replaceReadTimeout } from "../src/index.ts";
+import { DualProtocolServer } from "../src/connections/dual-protocol-server.ts";
 import { startServer } from "./support/start-server.ts";
 
 const headers = { "x-scope-orgid": "acme" };

@@ -17,13 +17,13 @@ import { systemClock } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 
 import {
-  type ConnectionLimits,
   defaultLimits,
   CertificateFiles,
   handshakeOptions,
   httpTlsSettings,
   TlsMetrics,
 } from "../src/index.ts";
+import type { ConnectionLimits } from "../src/connections/dual-protocol-server.ts";
 import type { HttpTlsSettings } from "../src/tls/http-tls-settings.ts";
 import { CA_PATH, NODE, UNTRUSTED } from "./support/certificates.ts";
 import { startServer } from "./support/start-server.ts";

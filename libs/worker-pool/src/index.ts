@@ -1,7 +1,7 @@
 export { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
 export { FairShareLimiter } from "./fair-share-limiter.ts";
 export { beginWork, reportProgress } from "./progress.ts";
-export { type RunningThread, RunningThreads } from "./running-threads.ts";
+export { type RunningThread, RunningThreads } from "./thread.ts";
 export { serveCalls } from "./serve-calls.ts";
 export { StatefulThreads, type ThreadSetup } from "./stateful-threads.ts";
 export { type TaskThreads, type ThreadCall, Threads } from "./threads.ts";

@@ -1,16 +1,11 @@
-import type { Transferable } from "node:worker_threads";
 import { failureClassOf, ResourceExhaustedError, StalledError, UnavailableError } from "@hearth/errors";
 import { KeyedSemaphore, untilAborted } from "@hearth/runtime";
 
 import type { MemoryPool } from "./memory/memory-pool.ts";
 import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
-import { type CallOptions, Thread, ThreadLostError } from "./thread.ts";
+import { type CallOptions, Thread, ThreadLostError, type ThreadOptions } from "./thread.ts";
 
-export interface StatefulThreadsOptions<Request> {
-  /** The kind of work that the threads do. It is their label in the server's own profiles. */
-  readonly role: string;
-  /** The entry file that each thread runs. The file must call `serveCalls`. */
-  readonly entry: URL;
+export interface StatefulThreadsOptions<Request> extends Pick<ThreadOptions, "role" | "entry"> {
   /**
    * Creates the startup data and request encoder for a new thread. This function is called every
    * time a thread starts, including when a dead thread is replaced.
@@ -32,10 +27,7 @@ export interface StatefulThreadsOptions<Request> {
 /**
  * The startup data and request encoder for one thread. They are discarded when the thread exits.
  */
-export interface ThreadSetup<Request> {
-  readonly workerData: unknown;
-  /** Parts of `workerData`, such as a `MessagePort`, that are transferred instead of copied. */
-  readonly transferList?: readonly Transferable[];
+export interface ThreadSetup<Request> extends Pick<ThreadOptions, "workerData" | "transferList"> {
   /**
    * Converts a request into the input for the thread's handler. The thread receives its inputs in
    * order, so the encoder may omit data that it has already sent with an earlier request.

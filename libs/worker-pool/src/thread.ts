@@ -1,21 +1,17 @@
+import { channel } from "node:diagnostics_channel";
 import { type Transferable, Worker } from "node:worker_threads";
+
 import { type DomainError, MemoryLimitError, StalledError, UnavailableError } from "@hearth/errors";
 import { systemClock } from "@hearth/runtime";
 
-import type { FromThread, ToThread } from "./serve-calls.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
 import type { Reservation } from "./memory/memory-pool.ts";
 import { MemoryMeter } from "./memory/thread-memory.ts";
 import { Progress } from "./progress.ts";
-import {
-  announceThread,
-  type RunningThread,
-  type ThreadLoss,
-  type ThreadMemory,
-  type ThreadWork,
-} from "./running-threads.ts";
+import type { FromThread, ToThread } from "./serve-calls.ts";
 
 export interface ThreadOptions {
+  /** The kind of work that the thread does. It is its label in the server's own profiles. */
   readonly role: string;
   /** The file that the thread runs. It must call `serveCalls`. */
   readonly entry: URL;
@@ -90,10 +86,13 @@ const NO_MEMORY: ThreadMemory = {
 };
 
 /** A worker thread and its pending calls. Every pool is made of these. */
-export class Thread implements RunningThread {
+export class Thread {
+  /** The kind of work that it does, such as `ingest` or `query`. */
   readonly role: string;
   readonly worker: Worker;
+  /** Resolves when the thread starts to run, or exits. Until then, Node refuses to inspect it. */
   readonly online: Promise<void>;
+  /** Resolves if the thread dies or is ended for a fault. */
   readonly lost: Promise<ThreadLoss>;
   readonly #options: Pick<ThreadOptions, "timeoutFactor" | "onEnd">;
   readonly #progress = new Progress();
@@ -119,9 +118,10 @@ export class Thread implements RunningThread {
     this.worker.on("error", (error) => this.#failCalls(error));
     this.worker.once("exit", (code) => this.#failCalls(new Error(`worker thread exited: code=${code}`)));
     this.#post({ type: "start", progress: this.#progress.buffer, meter: this.#meter.words });
-    announceThread(this);
+    started.publish(this);
   }
 
+  /** The progress of its current work, or undefined while the thread is idle. */
   get work(): ThreadWork | undefined {
     const { steps, fairnessKey, inputBytes } = this.#progress;
     if (this.#calls.size === 0 && !this.#hasEnded) return undefined;
@@ -139,6 +139,7 @@ export class Thread implements RunningThread {
     };
   }
 
+  /** Resolves only when the thread can be interrupted, which a call of native code delays. */
   async cpuMs(): Promise<number> {
     const { user, system } = await this.worker.cpuUsage();
     return (user + system) / 1000;
@@ -156,6 +157,7 @@ export class Thread implements RunningThread {
     };
   }
 
+  /** Updates {@link memory} as soon as the thread can be interrupted. */
   measure(): void {
     if (!this.#isMeasuring && !this.#hasEnded && this.#progress.steps > 0) void this.#measure();
   }
@@ -185,6 +187,7 @@ export class Thread implements RunningThread {
     }
   }
 
+  /** Ends the thread. With a `cause`, {@link lost} resolves too. */
   async end(cause?: DomainError): Promise<void> {
     // Native code cannot be interrupted, so callers and the next thread don't wait for the exit.
     this.#failCalls(cause);
@@ -251,5 +254,69 @@ export class Thread implements RunningThread {
     if (this.#calls.size === 0 && !this.#hasEnded) this.worker.unref();
     if (message.type === "result") call?.resolve(message.output);
     else call?.reject(decodeFailure(message.failure));
+  }
+}
+
+/** A worker thread, as it is seen by observers such as the watchdog and the memory limiter. */
+export type RunningThread = Omit<Thread, "call">;
+
+export interface ThreadLoss {
+  readonly cause: unknown;
+  /** The fairness key (usually a tenant) of the work that began last, or an empty string. */
+  readonly fairnessKey: string;
+}
+
+/** A thread's memory at its latest measurement. All of it is 0 once the thread has been ended. */
+export interface ThreadMemory {
+  readonly isBusy: boolean;
+  readonly sizeBytes: number;
+  /** Its running tasks have reserved this much, and have taken `growthBytes` so far. */
+  readonly reservedBytes: number;
+  readonly growthBytes: number;
+  readonly cacheBytes: number;
+}
+
+/** The watchdog, which ends stuck threads, judges a thread's current work by these figures. */
+export interface ThreadWork {
+  /** This number changes with every step (the work between two reports of progress). */
+  readonly steps: number;
+  /** How many times the watchdog's CPU time limit the current step may take. */
+  readonly timeoutFactor: number;
+  /** Whether a caller of the work has aborted it. */
+  readonly isAbandoned: boolean;
+}
+
+/** Tells every open {@link RunningThreads} about a new thread. */
+const started = channel("hearth:thread-started");
+
+/** Lists the worker threads that have started since this object was created, and still run. */
+export class RunningThreads implements Disposable {
+  readonly #threads = new Set<RunningThread>();
+  readonly #listeners = new Set<(thread: RunningThread) => void>();
+
+  readonly #add = (message: unknown): void => {
+    const thread = message as RunningThread;
+    this.#threads.add(thread);
+    thread.worker.once("exit", () => this.#threads.delete(thread));
+    for (const listener of this.#listeners) listener(thread);
+  };
+
+  constructor() {
+    started.subscribe(this.#add);
+  }
+
+  get all(): RunningThread[] {
+    return [...this.#threads];
+  }
+
+  /** Calls `listener` for every running thread, and for new ones until the result is disposed. */
+  follow(listener: (thread: RunningThread) => void): Disposable {
+    for (const thread of this.#threads) listener(thread);
+    this.#listeners.add(listener);
+    return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
+  }
+
+  [Symbol.dispose](): void {
+    started.unsubscribe(this.#add);
   }
 }

@@ -3,13 +3,11 @@ import { MemoryLimitError, StalledError, UnavailableError } from "@hearth/errors
 import { KeyedSemaphore, sleepInBackground, systemClock } from "@hearth/runtime";
 import type { MemoryPool, Reservation } from "./memory/memory-pool.ts";
 import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
-import { Thread, ThreadLostError } from "./thread.ts";
+import { Thread, ThreadLostError, type ThreadOptions } from "./thread.ts";
 import { BACKLOG_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 import type { TaskCall } from "./worker-task.ts";
 
-export interface ThreadsSettings {
-  /** The kind of work that the threads do. It is their label in the server's own profiles. */
-  readonly role: string;
+export interface ThreadsSettings extends Pick<ThreadOptions, "role"> {
   /**
    * The maximum number of regular threads. It must be at least 1, and threads are started on
    * demand. One spare thread may run in addition when long tasks would keep the tasks of other

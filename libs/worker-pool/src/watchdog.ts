@@ -1,7 +1,7 @@
 import { StalledError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 
-import type { RunningThread } from "./running-threads.ts";
+import type { RunningThread } from "./thread.ts";
 
 export const CHECK_MS = 250;
 /**

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { UnavailableError } from "@hearth/errors";
 
 import { STAGING_FOLDER } from "../key.ts";
-import { errnoOf, readFailure } from "./file-errors.ts";
+import { errnoOf, isMissingPath, readFailure } from "./file-errors.ts";
 
 /**
  * Thrown when the bucket's root folder is missing or empty, which means that we cannot tell which
@@ -35,8 +35,7 @@ export async function expectBucket(root: string, cause: unknown): Promise<void> 
   try {
     await stat(join(root, STAGING_FOLDER));
   } catch (error) {
-    const errno = errnoOf(error);
-    if (errno !== "ENOENT" && errno !== "ENOTDIR") throw readFailure(STAGING_FOLDER, error);
+    if (!isMissingPath(error)) throw readFailure(STAGING_FOLDER, error);
     if (!(await containsFile(root))) throw new BucketGoneError({ cause });
     await makeStaging(root);
   }
@@ -50,7 +49,7 @@ async function containsFile(root: string): Promise<boolean> {
   try {
     for await (const entry of await opendir(root, { recursive: true })) if (entry.isFile()) return true;
   } catch (error) {
-    if (errnoOf(error) !== "ENOENT" && errnoOf(error) !== "ENOTDIR") throw readFailure("", error);
+    if (!isMissingPath(error)) throw readFailure("", error);
   }
   return false;
 }

@@ -50,7 +50,7 @@ export class DurableFolders {
     if (known) return known;
     const made = this.#create(folder);
     this.#known.set(folder, made);
-    if (this.#known.size > MAX_KNOWN) this.#forgetOldest();
+    if (this.#known.size > MAX_KNOWN) this.#known.delete(this.#known.keys().next().value!);
     made.catch(() => this.#known.delete(folder));
     return made;
   }
@@ -97,13 +97,6 @@ export class DurableFolders {
     const running = syncFolder(folder).finally(() => this.#running.delete(folder));
     this.#running.set(folder, running);
     return running;
-  }
-
-  #forgetOldest(): void {
-    for (const folder of this.#known.keys()) {
-      this.#known.delete(folder);
-      return;
-    }
   }
 }
 

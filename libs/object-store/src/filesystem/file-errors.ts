@@ -15,10 +15,14 @@ export function errnoOf(error: unknown): string | undefined {
   return typeof code === "string" ? code : undefined;
 }
 
+/** Returns whether an error says that a path, or one of its parent folders, does not exist. */
+export function isMissingPath(error: unknown): boolean {
+  return errnoOf(error) === "ENOENT" || errnoOf(error) === "ENOTDIR";
+}
+
 /** Converts a filesystem error that occurred while reading `key` into a `DomainError`. */
 export function readFailure(key: string, error: unknown): unknown {
-  const errno = errnoOf(error);
-  if (errno === "ENOENT" || errno === "ENOTDIR" || errno === "EISDIR") return new ObjectNotFoundError(key);
+  if (isMissingPath(error) || errnoOf(error) === "EISDIR") return new ObjectNotFoundError(key);
   return fileFailure(key, error);
 }
 

@@ -25,7 +25,7 @@ import { SEGMENTS_PREFIX } from "../object-keys.ts";
 import { checkRange, rangeBeyondEnd } from "../range.ts";
 import { expectBucket, expectWritable, makeStaging } from "./bucket-folder.ts";
 import { DurableFolders, syncFolder } from "./durable-folders.ts";
-import { errnoOf, objectFailure, readFailure, writeFailure } from "./file-errors.ts";
+import { errnoOf, isMissingPath, objectFailure, readFailure, writeFailure } from "./file-errors.ts";
 import { listFolder } from "./list-folder.ts";
 import { openReadable, type ReadableFile } from "./readable-file.ts";
 import { isAbandoned, stagedFileName } from "./staged-file.ts";
@@ -372,7 +372,7 @@ function throwStartupFailure(error: unknown): never {
 }
 
 function ignoreMissing(error: unknown): undefined {
-  if (errnoOf(error) !== "ENOENT" && errnoOf(error) !== "ENOTDIR") throw error;
+  if (!isMissingPath(error)) throw error;
 }
 
 /**
@@ -381,5 +381,5 @@ function ignoreMissing(error: unknown): undefined {
  */
 function ignoreNotEmpty(error: unknown): void {
   const errno = errnoOf(error);
-  if (errno !== "ENOTEMPTY" && errno !== "EEXIST" && errno !== "ENOENT" && errno !== "ENOTDIR") throw error;
+  if (errno !== "ENOTEMPTY" && errno !== "EEXIST" && !isMissingPath(error)) throw error;
 }

@@ -6,7 +6,7 @@ import { throwIfAborted } from "@hearth/runtime";
 import { compareKeys, STAGING_FOLDER } from "../key.ts";
 import type { ListEntry, ListOptions } from "../object-store.ts";
 import { expectBucket } from "./bucket-folder.ts";
-import { errnoOf, readFailure } from "./file-errors.ts";
+import { errnoOf, isMissingPath, readFailure } from "./file-errors.ts";
 
 /**
  * The parameters of a `list` call. They stay the same throughout the recursive walk of the folders.
@@ -56,7 +56,7 @@ async function namesIn(listing: Listing, folder: string): Promise<string[]> {
       .map((entry) => `${folder}${entry.name}${entry.isDirectory() ? "/" : ""}`)
       .sort(compareKeys);
   } catch (error) {
-    if (errnoOf(error) !== "ENOENT" && errnoOf(error) !== "ENOTDIR") throw readFailure(folder, error);
+    if (!isMissingPath(error)) throw readFailure(folder, error);
     await expectBucket(listing.root, error);
     // The folder never existed, or has been removed since its parent was listed.
     return [];

@@ -180,13 +180,7 @@ export class RetryingBucket {
     } catch (error) {
       throwIfAborted(signal);
       const { operation, key, range } = request;
-      const failure = stop.aborted
-        ? new RequestError(
-            "transient",
-            "Timeout",
-            `no complete response within ${Math.round(leftMs / 1000)} s`,
-          )
-        : asRequestError(error);
+      const failure = stop.aborted ? timedOut(`${Math.round(leftMs / 1000)} s`) : asRequestError(error);
       if (failure.kind === "missing") throw new ObjectNotFoundError(key);
       if (failure.kind === "exists") throw new ObjectExistsError(key);
       if (failure.kind === "unreadable") throw new ObjectUnreadableError(key, failure.code);
@@ -205,14 +199,13 @@ export class RetryingBucket {
     try {
       return await untilAborted(attempt(limit.signal), limit.signal);
     } catch (error) {
-      if (!limit.signal.aborted) throw error;
-      throw new RequestError(
-        "transient",
-        "Timeout",
-        `no complete response within ${limitMs / 1000} s (-storage.request-timeout)`,
-      );
+      throw limit.signal.aborted ? timedOut(`${limitMs / 1000} s (-storage.request-timeout)`) : error;
     }
   }
+}
+
+function timedOut(limit: string): RequestError {
+  return new RequestError("transient", "Timeout", `no complete response within ${limit}`);
 }
 
 function nameOf(entry: ListEntry): string {

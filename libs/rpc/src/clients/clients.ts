@@ -11,13 +11,7 @@ import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 
 import type { ServicePool } from "./service-pool.ts";
 
-export interface MetastoreClients {
-  readonly index: Client<typeof IndexService>;
-  readonly metadataQuery: Client<typeof MetadataQueryService>;
-  readonly tenants: Client<typeof TenantService>;
-  readonly compaction: Client<typeof CompactionService>;
-  readonly deletions: Client<typeof DataDeletionService>;
-}
+export type MetastoreClients = Readonly<ReturnType<typeof metastoreClients>>;
 
 /**
  * Creates a client for each of the metastore's RPC services.
@@ -25,7 +19,7 @@ export interface MetastoreClients {
  * @param transport - normally a `GroupTransport`, which routes calls to the leader. Pass the
  *   in-process transport if the metastore runs in this process.
  */
-export function metastoreClients(transport: Transport): MetastoreClients {
+export function metastoreClients(transport: Transport) {
   return {
     index: createClient(IndexService, transport),
     metadataQuery: createClient(MetadataQueryService, transport),

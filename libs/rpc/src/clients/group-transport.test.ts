@@ -10,14 +10,14 @@ import { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { systemClock, untilAborted, type Clock } from "@hearth/runtime";
 
 import { Connection } from "./connection.ts";
-import { defaultGroupTransportSettings, GroupTransport } from "./group-transport.ts";
+import { GroupTransport, MAX_PAUSE_MS } from "./group-transport.ts";
 
 /**
  * The length of each pause between retries. A pause lasts half the configured maximum, because the
  * test's random source always returns 0.5. The fake clock uses this value to distinguish pauses
  * from deadlines.
  */
-const PAUSE_MS = defaultGroupTransportSettings.pauseMs / 2;
+const PAUSE_MS = MAX_PAUSE_MS / 2;
 
 /**
  * A clock that counts the pauses between retries and ends them immediately. Deadlines still run in

@@ -7,44 +7,34 @@ import type { Connection } from "./connection.ts";
 import type { ServicePool } from "./service-pool.ts";
 import { UnavailabilityTracker } from "./unavailability.ts";
 
-export interface GroupTransportSettings {
-  /** The default timeout for a call, including all retries. */
-  readonly defaultTimeoutMs: number;
-  /**
-   * The maximum time to pause after all members have been tried without success. The actual pause
-   * is random. For comparison, a leader election takes one to two seconds.
-   */
-  readonly pauseMs: number;
-  /**
-   * How long to wait for one member before trying the next. The timeout doubles after each pass
-   * through all members. We cannot rely on connection errors alone, because connections stay open
-   * when a process hangs or its machine disappears.
-   */
-  readonly attemptTimeoutMs: number;
-  /**
-   * How long to keep retrying when no member can handle the call. This should be long enough for
-   * several leader elections, but shorter than client timeouts, such as Grafana's 30 seconds.
-   */
-  readonly retryForMs: number;
-}
-
-export const defaultGroupTransportSettings: GroupTransportSettings = {
-  defaultTimeoutMs: 30_000,
-  pauseMs: 200,
-  attemptTimeoutMs: 2_000,
-  retryForMs: 10_000,
-};
+/** The default timeout for a call, including all retries. */
+const DEFAULT_TIMEOUT_MS = 30_000;
+/**
+ * The maximum time to pause after all members have been tried without success. The actual pause is
+ * random. For comparison, a leader election takes one to two seconds.
+ */
+export const MAX_PAUSE_MS = 200;
+/**
+ * How long to wait for one member before trying the next. The timeout doubles after each pass
+ * through all members. We cannot rely on connection errors alone, because connections stay open
+ * when a process hangs or its machine disappears.
+ */
+const ATTEMPT_TIMEOUT_MS = 2_000;
+/**
+ * How long to keep retrying when no member can handle the call. This should be long enough for
+ * several leader elections, but shorter than client timeouts, such as Grafana's 30 seconds.
+ */
+const RETRY_FOR_MS = 10_000;
 
 /**
  * A transport that routes calls to the leader of a replicated group, such as the metastore. The
  * transport tries the last known leader first and follows redirects to a new leader. Failing that,
- * it cycles through all members until `retryForMs` has elapsed or the deadline expires. Retries
+ * it cycles through all members until `RETRY_FOR_MS` has elapsed or the deadline expires. Retries
  * reuse the same request ID, so a request is never applied twice.
  */
 export class GroupTransport implements Transport {
   readonly #pool: Pick<ServicePool, "members" | "stream">;
   readonly #deps: { readonly clock: Clock; readonly random: Random };
-  readonly #settings: GroupTransportSettings;
   /** The member that last responded successfully, presumably the leader. */
   #leader: Connection | undefined;
   /**
@@ -56,15 +46,13 @@ export class GroupTransport implements Transport {
   constructor(
     pool: Pick<ServicePool, "members" | "stream">,
     deps: { readonly clock: Clock; readonly random: Random },
-    settings: GroupTransportSettings = defaultGroupTransportSettings,
   ) {
     this.#pool = pool;
     this.#deps = deps;
-    this.#settings = settings;
   }
 
   readonly unary: Transport["unary"] = async (method, signal, timeoutMs, header, input, contextValues) => {
-    const limitMs = timeoutMs ?? this.#settings.defaultTimeoutMs;
+    const limitMs = timeoutMs ?? DEFAULT_TIMEOUT_MS;
     using limit = deadline(limitMs, this.#deps.clock, signal);
     const startMs = runningMs(this.#deps.clock);
     const endMs = startMs + limitMs;
@@ -76,7 +64,7 @@ export class GroupTransport implements Transport {
       );
     };
     try {
-      const result = await this.#retryUntilResponse(call, startMs + this.#settings.retryForMs, limit.signal);
+      const result = await this.#retryUntilResponse(call, startMs + RETRY_FOR_MS, limit.signal);
       if (result === undefined) throw unavailability.toError();
       return result.value as never;
     } catch (error) {
@@ -96,10 +84,10 @@ export class GroupTransport implements Transport {
     retryUntilMs: number,
     signal: AbortSignal,
   ): Promise<{ value: T } | undefined> {
-    for (let attemptMs = this.#settings.attemptTimeoutMs; ; attemptMs *= 2) {
+    for (let attemptMs = ATTEMPT_TIMEOUT_MS; ; attemptMs *= 2) {
       const result = await this.#tryEach((member) => call(member, attemptMs), signal);
       if (result || runningMs(this.#deps.clock) >= retryUntilMs) return result;
-      await this.#deps.clock.sleep(this.#deps.random.next() * this.#settings.pauseMs, signal);
+      await this.#deps.clock.sleep(this.#deps.random.next() * MAX_PAUSE_MS, signal);
     }
   }
 
@@ -125,7 +113,7 @@ export class GroupTransport implements Transport {
         return { value };
       } catch (error) {
         this.#recordFailure(member, error);
-        if (!shouldTryNextMember(error)) throw error;
+        if (!isTemporary(error)) throw error;
         signal.throwIfAborted();
         const named = this.#memberOf(error);
         next = [named, ...members].find((other) => other !== undefined && !asked.has(other));
@@ -180,22 +168,15 @@ export class GroupTransport implements Transport {
  * failure.
  */
 function isResponse(error: unknown): boolean {
-  return error instanceof NotLeaderError || !(error instanceof DomainError) || !isTemporary(error.code);
+  return error instanceof NotLeaderError || !isTemporary(error);
 }
 
 /**
- * Returns whether the call might succeed if it is retried, either on another member or later on the
- * same member.
+ * Returns whether a retry might succeed, on another member or later on the same one. This includes
+ * `DeadlineExceeded`, which here means that a single attempt timed out. The retry loop checks the
+ * call's overall deadline separately.
  */
-function shouldTryNextMember(error: unknown): boolean {
-  return error instanceof DomainError && isTemporary(error.code);
-}
-
-/**
- * Returns whether an error code indicates a temporary failure. This includes `DeadlineExceeded`,
- * which here means that a single attempt timed out. The retry loop checks the call's overall
- * deadline separately.
- */
-function isTemporary(code: Code): boolean {
-  return code === Code.Unavailable || code === Code.DeadlineExceeded;
+function isTemporary(error: unknown): boolean {
+  if (!(error instanceof DomainError)) return false;
+  return error.code === Code.Unavailable || error.code === Code.DeadlineExceeded;
 }

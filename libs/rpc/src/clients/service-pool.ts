@@ -1,8 +1,11 @@
 import type { Transport } from "@connectrpc/connect";
 import { Code, DomainError, UnavailableError } from "@hearth/errors";
 import { abortReason } from "../abort-reason.ts";
-import type { CallToken } from "../call-token.ts";
-import { type ClientTls, type ClosableTransport, undiciTransport } from "../undici-transport.ts";
+import {
+  type ClosableTransport,
+  undiciTransport,
+  type UndiciTransportSettings,
+} from "../undici-transport.ts";
 import {
   type Clock,
   deadline,
@@ -21,22 +24,12 @@ import { type Resolvers, resolveTarget } from "./resolve.ts";
 import { describeTarget, type Address, type Target } from "./target.ts";
 import { UnavailabilityTracker } from "./unavailability.ts";
 
-export interface PoolSettings {
-  /**
-   * The maximum number of connections to each process. This also limits the number of concurrent
-   * calls to that process.
-   */
-  readonly maxConnections: number;
-  readonly connectTimeoutMs: number;
+/** The limits on connections apply to each process. Without `tls`, they are not encrypted. */
+export interface PoolSettings extends Omit<UndiciTransportSettings, "origin" | "socketPath" | "hostName"> {
   /** The time limit of a call, including retries, unless the call or its signal has one. */
   readonly defaultTimeoutMs: number;
-  /** Maximum size of a response. */
-  readonly readMaxBytes: number;
   /** The interval between DNS lookups for the service's addresses. */
   readonly refreshMs: number;
-  /** Certificates for mutual TLS. If absent, connections are not encrypted. */
-  readonly tls?: ClientTls;
-  readonly token?: CallToken;
 }
 
 export interface PoolDeps extends Resolvers {

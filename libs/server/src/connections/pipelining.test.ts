@@ -5,7 +5,8 @@ import { type AddressInfo, connect, type Socket } from "node:net";
 
 import { describe, expect, it } from "@jest/globals";
 
-import { defaultLimits, DualProtocolServer } from "../index.ts";
+import { defaultLimits } from "../index.ts";
+import { DualProtocolServer } from "./dual-protocol-server.ts";
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 

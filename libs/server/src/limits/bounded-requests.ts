@@ -2,7 +2,6 @@ import type { IncomingMessage as IncomingRequest } from "node:http";
 
 import {
   type ConnectError,
-  type ContextKey,
   type ContextValues,
   createContextKey,
   createContextValues,
@@ -11,12 +10,12 @@ import type { UniversalHandler, UniversalServerRequest } from "@connectrpc/conne
 import { RejectedError } from "@hearth/errors";
 import {
   gzipCompression,
-  type JsonToBinary,
   statedSize,
   receivedMessageKey,
   tenantsKey,
   sentMessageKey,
   toConnectError,
+  type UnaryMethod,
 } from "@hearth/rpc";
 import { fairnessKeyOf } from "@hearth/tenancy";
 
@@ -30,9 +29,9 @@ import { countBody } from "./request-memory.ts";
  * The context key under which the server stores a call's underlying HTTP request. This allows the
  * memory used by the call's body to be charged to that request.
  */
-export const incomingRequestKey: ContextKey<IncomingRequest | undefined> = createContextKey<
-  IncomingRequest | undefined
->(undefined, { description: "incoming request" });
+export const incomingRequestKey = createContextKey<IncomingRequest | undefined>(undefined, {
+  description: "incoming request",
+});
 
 /**
  * The size of the header before each gRPC message: one byte of flags, followed by a 4-byte length.
@@ -40,12 +39,8 @@ export const incomingRequestKey: ContextKey<IncomingRequest | undefined> = creat
 const ENVELOPE_BYTES = 5;
 const IS_COMPRESSED = 1;
 
-export interface RequestBounds {
-  /** The maximum size of a message, checked both before and after decompression. */
-  readonly readMaxBytes: number;
+export interface RequestBounds extends Omit<UnaryMethod, "spec"> {
   readonly maxFields: number;
-  readonly jsonToBinary: JsonToBinary | undefined;
-  readonly decompressesZstd: boolean | undefined;
 }
 
 /**

@@ -71,7 +71,7 @@ export class HealthStatus {
   set(serving: boolean, service: string = WHOLE_PROCESS): void {
     if (this.#serving.get(service) === serving) return;
     this.#serving.set(service, serving);
-    this.#notify();
+    for (const listener of this.#listeners) listener();
   }
 
   /**
@@ -96,10 +96,6 @@ export class HealthStatus {
       using pause = deadline(WATCH_INTERVAL_MS, systemClock, signal);
       if (this.statusOf(service) === last) await this.#nextChange(pause.signal);
     }
-  }
-
-  #notify(): void {
-    for (const listener of this.#listeners) listener();
   }
 
   #nextChange(signal: AbortSignal): Promise<void> {

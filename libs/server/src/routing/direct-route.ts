@@ -1,18 +1,16 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { toBinary } from "@bufbuild/protobuf";
-import { createContextValues, type HandlerContext, type Interceptor } from "@connectrpc/connect";
+import { createContextValues, type HandlerContext } from "@connectrpc/connect";
 import { invokeUnaryImplementation } from "@connectrpc/connect/protocol";
 import { errorToJsonBytes } from "@connectrpc/connect/protocol-connect";
 import { InvalidArgumentError } from "@hearth/errors";
 import {
-  type AdmitCall,
   callerKey,
   callerTimeKey,
   httpStatusOf,
   requestGate,
   requestIdKey,
-  type ServiceRegistration,
   toConnectError,
   type UnaryMethod,
   unaryMethods,
@@ -29,21 +27,12 @@ import { connectFailure } from "../observation/connect-failure.ts";
 import { noteFailure } from "../observation/observed-requests.ts";
 import { readBody } from "../limits/read-body.ts";
 import { clientSignal } from "./client-signal.ts";
+import type { RpcRoutesOptions } from "./rpc-routes.ts";
 
 const CONTENT_TYPE = "application/proto";
 
-export interface DirectRouteOptions {
-  readonly services: readonly ServiceRegistration[];
-  readonly interceptors: readonly Interceptor[];
+export interface DirectRouteOptions extends RpcRoutesOptions {
   readonly pathPrefix: string;
-  readonly readMaxBytes: number;
-  /**
-   * The maximum number of fields in a request message. It is enforced only on client-facing
-   * listeners.
-   */
-  readonly maxMessageFields: number;
-  /** Authorizes calls from clients. It is undefined on internal listeners. */
-  readonly admit: AdmitCall | undefined;
   /**
    * The metrics and clock for counting calls as HTTP requests. This field is undefined on internal
    * listeners, which count calls as RPCs instead.

@@ -1,6 +1,6 @@
 import { Code } from "@connectrpc/connect";
 import { rejection, type Rejection } from "@hearth/errors";
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyInstance, FastifyReply } from "fastify";
 
 import { noteFailure } from "../observation/observed-requests.ts";
 
@@ -45,8 +45,10 @@ export function handleUnrouted(app: FastifyInstance): void {
   const table = new RouteTable();
   app.addHook("onRoute", (route) => table.add(route.url, route.method));
   app.setNotFoundHandler((request, reply) => {
-    const methods = table.methodsOf(pathOf(request));
-    return methods.length === 0 ? notFound(reply) : methodNotAllowed(reply, methods);
+    const methods = table.methodsOf(request.url.split("?", 1)[0]!);
+    return methods.length === 0
+      ? sendText(reply, 404, "404 page not found")
+      : methodNotAllowed(reply, methods);
   });
 }
 
@@ -62,10 +64,6 @@ export function methodNotAllowed(reply: FastifyReply, allowed: readonly string[]
   );
 }
 
-function notFound(reply: FastifyReply): FastifyReply {
-  return sendText(reply, 404, "404 page not found");
-}
-
 /**
  * Sends a plain-text error response for a request that is rejected before it reaches a route or RPC
  * handler.
@@ -78,9 +76,4 @@ export function sendText(reply: FastifyReply, status: number, what: string | Rej
     .header("X-Content-Type-Options", "nosniff")
     .type("text/plain; charset=utf-8")
     .send(`${failure.message}\n`);
-}
-
-function pathOf(request: FastifyRequest): string {
-  const end = request.url.indexOf("?");
-  return end < 0 ? request.url : request.url.slice(0, end);
 }

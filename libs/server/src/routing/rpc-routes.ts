@@ -60,11 +60,21 @@ export interface RpcRoutesOptions {
   readonly compress: boolean;
 }
 
-/** The settings of a listener that bound each call. `ListenerSettings` describes them. */
+/** The settings of a listener that bound each call. */
 export interface CallBounds {
+  /**
+   * The maximum size of a request body on plain HTTP routes. It also limits RPC messages, unless
+   * the service sets its own limit.
+   */
   readonly readMaxBytes: number;
+  /** The maximum size of the response to a client's unary call. By default, there is no limit. */
   readonly maxResponseBytes?: number;
+  /**
+   * The maximum number of fields in a message from a client, counting the fields of nested messages
+   * too. Defaults to 50,000.
+   */
   readonly maxMessageFields?: number;
+  /** The maximum duration of a unary call. */
   readonly maxCallMs: number;
 }
 

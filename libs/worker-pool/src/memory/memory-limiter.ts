@@ -4,7 +4,7 @@
  */
 import { MemoryLimitError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
-import type { RunningThread } from "../running-threads.ts";
+import type { RunningThread } from "../thread.ts";
 import type { MemoryPool } from "./memory-pool.ts";
 import { SMALL_TASK_BYTES, THRESHOLDS } from "./memory-need.ts";
 import type { ProcessMemory } from "./process-memory.ts";

@@ -76,6 +76,7 @@ const REASON_OF_CODE: ReadonlyMap<number, RejectionReason> = new Map([
   [Code.DataLoss, "internal_error"],
 ]);
 
+/** Builds the message from the problem and the remedy, and fills in the reason's general remedy. */
 export function rejection(facts: RejectionFacts): Rejection {
   const { reason, problem, setting = "", remedy, separator = "; ", dependency } = facts;
   return {

@@ -52,6 +52,8 @@ export function accessSteps(store: ObjectStore, id: string): readonly AccessStep
 /**
  * Checks that the bucket is readable. We use `head` rather than `list`, because cloud providers
  * charge as much for a listing as for a write.
+ *
+ * @throws {UnavailableError} if it is not.
  */
 export async function checkReadAccess(store: Pick<ObjectStore, "head">, signal: AbortSignal): Promise<void> {
   try {

@@ -97,7 +97,7 @@ export function deadLetterKey(block: BlockLocation): string {
 }
 
 /**
- * Returns the key that a dead letter is moved to if the metastore refuses to register its block.
+ * Returns the key that a dead letter is moved to if the metastore will not register its block.
  */
 export function rejectedLetterKey({ shard, tenant, id }: LetterKey): string {
   return `${REJECTED_LETTERS_PREFIX}${shard}/${tenant}/${id}/meta.pb`;

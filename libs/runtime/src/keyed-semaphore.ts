@@ -1,5 +1,6 @@
 import { Semaphore } from "./semaphore.ts";
 
+/** How many calls may run at once. Either limit may be `Infinity`. */
 export interface KeyedCapacity {
   readonly perKey: number;
   readonly total: number;

@@ -25,6 +25,7 @@ export function backoffMs({ minBackoffMs, maxBackoffMs }: Backoff, earlierFailur
 /**
  * Calls `operation` until it succeeds. Stops when an error is not retryable, the attempts are
  * used up, or `signal` aborts. Each retry first waits for a random time below {@link backoffMs}.
+ * Source: "full jitter" in Brooker, "Exponential Backoff And Jitter" (2015).
  *
  * @throws the last error from `operation`, or the signal's abort reason.
  */

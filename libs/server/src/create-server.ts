@@ -129,6 +129,8 @@ export const defaultLimits: ConnectionLimits = {
 /**
  * Creates a server that handles all supported protocols on a single port. The port is not opened
  * until `listen()` is called.
+ *
+ * @throws {InvariantError} if an RPC for clients declares no role.
  */
 export function createServer(settings: ListenerSettings, deps: ServerDeps): HearthServer {
   return new HearthServer(settings, deps);

@@ -44,7 +44,11 @@ export function outboundFetch(
   return (url, init) => fetch(url, { ...init, dispatcher, redirect: "manual" });
 }
 
-/** Creates an agent with which `node:http`, or an SDK that is built on it, reaches `url`. */
+/**
+ * Creates an agent with which `node:http`, or an SDK that is built on it, reaches `url`.
+ *
+ * @throws {FailedPreconditionError} if the proxy's address in the environment is malformed.
+ */
 export function outboundAgent(url: URL, options: AgentOptions = {}): PlainAgent {
   const proxy = proxyFor(url);
   const proxyEnv = { HTTP_PROXY: proxy, HTTPS_PROXY: proxy };

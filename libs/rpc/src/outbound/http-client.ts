@@ -42,6 +42,7 @@ export class HttpClient implements AsyncDisposable {
    * Sends a request once, and returns the body of the response.
    *
    * @throws {UnavailableError} if the status is not 2xx.
+   * @throws the connection's error, or the abort reason at the timeout or if `signal` aborts.
    */
   async send(request: HttpRequest, signal: AbortSignal): Promise<string> {
     const { status, text } = await this.exchange(request, signal);

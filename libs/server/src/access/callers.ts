@@ -15,7 +15,7 @@ export function identifyCaller(request: IncomingMessage, settings: CallerSetting
   return caller;
 }
 
-/** Returns the caller that {@link identifyCaller} found for a request. */
+/** Returns the caller that {@link identifyCaller} found. Throws if that has not been called. */
 export function callerOf(request: IncomingMessage): Caller {
   const caller = callers.get(request);
   invariant(caller !== undefined, "the server has identified the caller");

@@ -216,3 +216,53 @@ export function errorWithCode(
   const ErrorClass = CLASS_OF_CODE.get(code);
   return ErrorClass ? new ErrorClass(what, options) : new RemoteError(code, what, options);
 }
+
+/** Default delay before a client should retry (`Retry-After`, gRPC `RetryInfo`). */
+export const RETRY_AFTER_MS = 1_000;
+
+const RETRYABLE: ReadonlySet<Code> = new Set([Code.Unavailable, Code.Aborted, Code.ResourceExhausted]);
+
+/**
+ * Returns whether the protocol lets a client send the same request again. What becomes of work
+ * whose requests have failed for good is decided by `failureClassOf`.
+ */
+export function isRetryable(error: unknown): boolean {
+  return error instanceof DomainError && RETRYABLE.has(error.code);
+}
+
+/** Work was rejected or stopped, because the process was about to run out of memory. */
+export class MemoryLimitError extends ResourceExhaustedError {
+  constructor(
+    { usedBytes, limitBytes }: { readonly usedBytes: number; readonly limitBytes: number },
+    failureClass?: FailureClass,
+  ) {
+    super(
+      {
+        reason: "overloaded",
+        problem: `the server is short of memory: used_bytes=${usedBytes} limit_bytes=${limitBytes} (-memory-limit)`,
+        setting: "-memory-limit",
+        // Work that was stopped for its own size would probably be stopped again.
+        remedy: `${failureClass === "too_large" ? "" : "retry, "}send or ask for less at once, or give the server more memory`,
+      },
+      { retryAfterMs: RETRY_AFTER_MS, failureClass },
+    );
+  }
+}
+
+/**
+ * Work was stopped, because its thread made no progress. Its code tells clients and other services
+ * not to retry, since the same work would stall the next thread too.
+ */
+export class StalledError extends FailedPreconditionError {
+  constructor(limitMs: number) {
+    super(
+      {
+        reason: "invalid_request",
+        problem: `the work was stopped because it made no progress: limit=${limitMs / 1000}s (-thread-stall-limit)`,
+        setting: "-thread-stall-limit",
+        remedy: "send or ask for less at once, or raise the limit",
+      },
+      { failureClass: "too_large" },
+    );
+  }
+}

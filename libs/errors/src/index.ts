@@ -1,4 +1,4 @@
-export { closest } from "./closest.ts";
+export { closest, shorten } from "./message-text.ts";
 export { Code } from "./code.ts";
 export {
   AlreadyExistsError,
@@ -10,25 +10,37 @@ export {
   FailedPreconditionError,
   FAILURE_CLASSES,
   type FailureClass,
+  type GroupMember,
   InternalError,
   InvalidArgumentError,
+  isRetryable,
   MalformedProfileError,
+  MemoryLimitError,
   NotFoundError,
   NotLeaderError,
-  type GroupMember,
   PermissionDeniedError,
   RejectedError,
   RemoteError,
   ResourceExhaustedError,
   RestatedError,
+  RETRY_AFTER_MS,
+  StalledError,
   ThrottledError,
   UnauthenticatedError,
   UnavailableError,
   UnimplementedError,
 } from "./domain-error.ts";
-export { DiskError, diskErrorOf, withDiskErrors } from "./disk-error.ts";
-export { failureClassOf, impliedFailureClass } from "./failure-class.ts";
-export { failureText, operatorMessage } from "./failure-text.ts";
+export {
+  DiskError,
+  diskErrorOf,
+  isInRange,
+  isStorageFailure,
+  storageFailure,
+  UnsupportedVersionError,
+  type VersionRange,
+  withDiskErrors,
+} from "./storage-errors.ts";
+export { failureClassOf, failureText, impliedFailureClass, operatorMessage } from "./failure.ts";
 export { assertNever, invariant, InvariantError } from "./invariant.ts";
 export {
   inContext,
@@ -41,9 +53,3 @@ export {
   type RejectionFacts,
   type RejectionReason,
 } from "./rejection.ts";
-export { isRetryable, RETRY_AFTER_MS } from "./retryable.ts";
-export { shorten } from "./shorten.ts";
-export { isStorageFailure, storageFailure } from "./storage-failure.ts";
-export { MemoryLimitError } from "./memory-limit-error.ts";
-export { StalledError } from "./stalled-error.ts";
-export { isInRange, UnsupportedVersionError, type VersionRange } from "./unsupported-version.ts";

@@ -1,4 +1,4 @@
-export { accessSteps, checkReadAccess } from "./access-check.ts";
+export { accessSteps, checkAtStartup, checkReadAccess } from "./access-check.ts";
 export { ignoresCase } from "./filesystem/bucket-folder.ts";
 export { FilesystemObjectStore } from "./filesystem/filesystem-object-store.ts";
 export { InstrumentedObjectStore, objectStoreMetrics } from "./instrumented-object-store.ts";
@@ -43,20 +43,20 @@ export {
   type LetterKey,
   type TenantFolder,
 } from "./object-keys.ts";
-export { type ObjectContent } from "./object-content.ts";
 export {
+  type ByteRange,
   listObjects,
+  type ListOptions,
+  type ObjectContent,
   ObjectExistsError,
+  type ObjectInfo,
   ObjectNotFoundError,
+  type ObjectStore,
   ObjectUnreadableError,
   putIfAbsent,
-  type ByteRange,
-  type ListOptions,
-  type ObjectInfo,
-  type ObjectStore,
 } from "./object-store.ts";
 export { bucketLocation, openObjectStore } from "./open-object-store.ts";
-export { StorageError } from "./remote/storage-error.ts";
+export { StorageError } from "./remote/bucket-client.ts";
 export {
   openBucketHandle,
   shareBucket,
@@ -64,5 +64,4 @@ export {
   type BucketReader,
   type BucketSource,
 } from "./thread-reader.ts";
-export { checkAtStartup } from "./startup-check.ts";
 export { Lease } from "./lease.ts";

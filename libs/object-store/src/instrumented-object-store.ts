@@ -9,18 +9,18 @@ import {
   type MetricRegistry,
 } from "@hearth/telemetry";
 
-import type { ObjectContent } from "./object-content.ts";
 import {
-  ObjectExistsError,
-  ObjectNotFoundError,
   type ByteRange,
   type ListEntry,
   type ListOptions,
+  type ObjectContent,
+  ObjectExistsError,
   type ObjectInfo,
+  ObjectNotFoundError,
   type ObjectStore,
   type PutOptions,
 } from "./object-store.ts";
-import { StorageError } from "./remote/storage-error.ts";
+import { StorageError } from "./remote/bucket-client.ts";
 
 export type ObjectStoreMetrics = ReturnType<typeof objectStoreMetrics>;
 

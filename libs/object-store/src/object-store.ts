@@ -1,5 +1,8 @@
-import { AlreadyExistsError, DataLossError, NotFoundError } from "@hearth/errors";
-import type { ObjectContent } from "./object-content.ts";
+import { createReadStream } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { scheduler } from "node:timers/promises";
+
+import { AlreadyExistsError, DataLossError, InvalidArgumentError, NotFoundError } from "@hearth/errors";
 
 /**
  * The interface to an object storage bucket. Objects are always written whole, and can be read
@@ -148,4 +151,52 @@ export async function listObjects(
   signal: AbortSignal,
 ): Promise<ListedObject[]> {
   return (await Array.fromAsync(bucket.list(prefix, {}, signal))).filter((entry) => entry.type === "object");
+}
+
+/**
+ * Validates a byte range.
+ *
+ * @throws {InvalidArgumentError} unless the offset is a non-negative integer and the length is a
+ *   positive integer.
+ */
+export function checkRange({ offset, length }: ByteRange): void {
+  if (!Number.isSafeInteger(offset) || !Number.isSafeInteger(length) || offset < 0 || length < 1) {
+    throw new InvalidArgumentError(`invalid byte range: offset=${offset} length=${length}`);
+  }
+}
+
+/**
+ * Creates the error for a read past the end of an object. This counts as data loss, because the
+ * object is shorter than its metadata says.
+ */
+export function rangeBeyondEnd(key: string, { offset, length }: ByteRange): DataLossError {
+  return new DataLossError(`object ends before the range: key=${key} offset=${offset} length=${length}`);
+}
+
+const SLICE_BYTES = 1 << 20;
+
+/** A local file of `length` bytes. A store reads it in slices, so it may be larger than memory. */
+export interface FileContent {
+  readonly path: string;
+  readonly length: number;
+}
+
+/** What an object is written from. */
+export type ObjectContent = Uint8Array | FileContent;
+
+/** Splits content into slices, yielding to the event loop between slices. */
+export async function* slicesOf(content: ObjectContent): AsyncGenerator<Buffer> {
+  if ("path" in content) {
+    yield* createReadStream(content.path, { highWaterMark: SLICE_BYTES });
+    return;
+  }
+  const whole = Buffer.from(content.buffer, content.byteOffset, content.length);
+  for (let start = 0; start < whole.length; start += SLICE_BYTES) {
+    if (start > 0) await scheduler.yield();
+    yield whole.subarray(start, start + SLICE_BYTES);
+  }
+}
+
+export async function bytesOf(content: ObjectContent): Promise<Uint8Array> {
+  return "path" in content ? readFile(content.path) : content;
 }

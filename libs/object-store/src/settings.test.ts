@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { bucketAddress, regionOfEndpoint } from "./s3/address.ts";
+import { bucketAddress, regionOfEndpoint } from "./s3/s3-connection.ts";
 import { settingsOf } from "../test/open-store.ts";
 
 /** Parses space-separated storage flags, which are written without their `-storage.` prefix. */

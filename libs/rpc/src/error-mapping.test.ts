@@ -1,8 +1,5 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { errorFromJson, errorToJson } from "@connectrpc/connect/protocol-connect";
-import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
-
 import {
   CanceledError,
   DataLossError,
@@ -10,15 +7,17 @@ import {
   InvalidArgumentError,
   isStorageFailure,
   NotFoundError,
+  RemoteError,
   ResourceExhaustedError,
   storageFailure,
   UnavailableError,
-  RemoteError,
 } from "@hearth/errors";
 import { ErrorInfoSchema } from "@hearth/proto/google/rpc";
+import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
 
-import { fromConnectError, httpStatusOf, toConnectError } from "./error-mapping.ts";
-import { decodeRetryInfo, encodeRetryInfo } from "./retry-info.ts";
+import { decodeRetryInfo, encodeRetryInfo } from "./error-details.ts";
+import { abortReason, fromConnectError, httpStatusOf, toConnectError } from "./error-mapping.ts";
 
 /** An example of a `DomainError` subclass that a service might define. */
 class BlockNotFoundError extends DomainError {
@@ -130,4 +129,21 @@ describe("RetryInfo", () => {
     );
     expect(decodeRetryInfo(Uint8Array.of(10, 200))).toBeUndefined();
   });
+});
+
+it.each([
+  { cause: "a disconnect", reason: undefined, want: Code.Canceled },
+  {
+    cause: "a deadline",
+    reason: new ConnectError("late", Code.DeadlineExceeded),
+    want: Code.DeadlineExceeded,
+  },
+  { cause: "a shutdown", reason: new UnavailableError("closing"), want: Code.Unavailable },
+  {
+    cause: "a client that resets its stream with an error",
+    reason: new ConnectError("http/2 stream closed with error code INTERNAL_ERROR (0x2)", Code.Internal),
+    want: Code.Canceled,
+  },
+])("gives the right code for $cause", ({ reason, want }) => {
+  expect(abortReason(AbortSignal.abort(reason)).code).toBe(want);
 });

@@ -7,19 +7,27 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { codeToHttpStatus } from "@connectrpc/connect/protocol-connect";
 import {
+  CanceledError,
   DomainError,
   errorWithCode,
   FAILURE_CLASSES,
   failureClassOf,
+  type GroupMember,
   impliedFailureClass,
   InternalError,
   NotLeaderError,
-  type GroupMember,
 } from "@hearth/errors";
 
-import { errorInfoOf, rejectionIn } from "./error-info.ts";
-import { decodeRaftNode, encodeRaftNode, RAFT_NODE_TYPE } from "./raft-node-detail.ts";
-import { decodeRetryInfo, encodeRetryInfo, RETRY_INFO_TYPE } from "./retry-info.ts";
+import {
+  decodeRaftNode,
+  decodeRetryInfo,
+  encodeRaftNode,
+  encodeRetryInfo,
+  errorInfoOf,
+  RAFT_NODE_TYPE,
+  rejectionIn,
+  RETRY_INFO_TYPE,
+} from "./error-details.ts";
 
 const INTERNAL_MESSAGE = "internal error";
 /** Carries the `FailureClass`, such as `transient`, if the receiver would infer a different one. */
@@ -79,6 +87,30 @@ export function fromConnectError(error: unknown): DomainError {
   const leader = leaderOf(error);
   if (leader !== undefined) return new NotLeaderError(error.rawMessage, { ...options, ...leader });
   return errorWithCode(error.code, rejectionIn(error) ?? error.rawMessage, options);
+}
+
+/**
+ * The reason with which we abort a call's signal once the call has finished. Without an explicit
+ * reason, Node would create a `DOMException` and capture a stack trace each time. That overhead is
+ * significant for small calls.
+ */
+export const CALL_IS_OVER = new CanceledError("the call is over");
+
+/**
+ * Returns a signal's abort reason as a `DomainError`. If the client simply disconnected, the result
+ * is a `CanceledError`.
+ */
+export function abortReason(signal: AbortSignal): DomainError {
+  const reason: unknown = signal.reason;
+  if (reason instanceof DomainError) return reason;
+  // Connect reports a client's reset of its HTTP/2 stream as `Internal`. That is a cancellation.
+  if (reason instanceof ConnectError && reason.code !== Code.Internal) return fromConnectError(reason);
+  return new CanceledError("the call was canceled", { cause: reason });
+}
+
+/** Returns whether `error` only reports that a signal was aborted, as opposed to a real failure. */
+export function isAbort(error: unknown): boolean {
+  return error instanceof CanceledError || (error instanceof Error && error.name === "AbortError");
 }
 
 function retryHeader(error: DomainError): Record<string, string> | undefined {

@@ -6,7 +6,7 @@ import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 
 import { tokenHeader, tokenRejection } from "./call-token.ts";
-import { binaryOptions } from "./codec-options.ts";
+import { binaryOptions } from "./codec.ts";
 import { toConnectError } from "./error-mapping.ts";
 import { type ClosableTransport, tlsOptions, type UndiciTransportSettings } from "./undici-transport.ts";
 

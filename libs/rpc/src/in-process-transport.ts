@@ -4,11 +4,14 @@ import { invokeUnaryImplementation } from "@connectrpc/connect/protocol";
 import { UnimplementedError } from "@hearth/errors";
 import { deadline, remainingMs, systemClock } from "@hearth/runtime";
 
-import { CALL_IS_OVER } from "./abort-reason.ts";
+import { CALL_IS_OVER, fromConnectError } from "./error-mapping.ts";
 import { callerTimeKey } from "./call-context.ts";
-import { fromConnectError } from "./error-mapping.ts";
-import { methodPath, type ServiceRegistration } from "./service-registration.ts";
-import { type UnaryMethod, unaryMethods } from "./unary-methods.ts";
+import {
+  methodPath,
+  type ServiceRegistration,
+  type UnaryMethod,
+  unaryMethods,
+} from "./service-registration.ts";
 
 /**
  * Creates a transport that lets generated clients call services in the same process, without

@@ -3,7 +3,7 @@ import { ProfileSchema } from "@hearth/proto/google/v1";
 import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
 import { describe, expect, it } from "@jest/globals";
 
-import { binaryOptions } from "./codec-options.ts";
+import { binaryOptions } from "./codec.ts";
 import { encodedMessage } from "./response-form.ts";
 
 const profile = create(ProfileSchema, {

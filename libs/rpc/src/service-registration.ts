@@ -1,8 +1,14 @@
 import type { DescMethod, DescService, MessageShape } from "@bufbuild/protobuf";
-import type { ConnectRouter, HandlerContext, ServiceImpl } from "@connectrpc/connect";
+import {
+  type ConnectRouter,
+  createServiceImplSpec,
+  type HandlerContext,
+  type MethodImplSpec,
+  type ServiceImpl,
+} from "@connectrpc/connect";
 import type { RequiredRole } from "@hearth/tenancy";
 
-import { jsonOptions } from "./codec-options.ts";
+import { jsonOptions } from "./codec.ts";
 
 /**
  * A service definition paired with its implementation. The service behaves the same whether it is
@@ -130,4 +136,32 @@ export function mountServices(
  */
 export function methodPath(method: DescMethod): string {
   return `/${method.parent.typeName}/${method.name}`;
+}
+
+/** A unary RPC method, together with its handler and its request settings. */
+export interface UnaryMethod extends Pick<ServiceRegistration, "jsonToBinary" | "decompressesZstd"> {
+  readonly spec: MethodImplSpec & { kind: "unary" };
+  readonly readMaxBytes: number;
+}
+
+/**
+ * Returns the unary methods of `registrations`, keyed by URL path. `readMaxBytes` is the default
+ * request size limit, which each service may override.
+ */
+export function unaryMethods(
+  registrations: readonly ServiceRegistration[],
+  readMaxBytes: number,
+): ReadonlyMap<string, UnaryMethod> {
+  const methods = new Map<string, UnaryMethod>();
+  for (const registration of registrations) {
+    const { service, implementation, jsonToBinary, decompressesZstd } = registration;
+    const settings = {
+      readMaxBytes: registration.readMaxBytes ?? readMaxBytes,
+      jsonToBinary,
+      decompressesZstd,
+    };
+    for (const spec of Object.values(createServiceImplSpec(service, implementation).methods))
+      if (spec.kind === "unary") methods.set(methodPath(spec.method), { spec, ...settings });
+  }
+  return methods;
 }

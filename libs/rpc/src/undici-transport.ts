@@ -6,10 +6,9 @@ import { deadline, releaseBytes, remainingMs, systemClock, untilAborted } from "
 import { traceHeaders } from "@hearth/telemetry";
 import { buildConnector, type Dispatcher, Pool } from "undici";
 
-import { abortReason } from "./abort-reason.ts";
+import { abortReason } from "./error-mapping.ts";
 import { type CallToken, tokenHeader, tokenRejection } from "./call-token.ts";
-import { decodeResponse, errorOf } from "./connect-response.ts";
-import { encodeRequest } from "./encode-request.ts";
+import { decodeResponse, encodeRequest, errorOf } from "./codec.ts";
 import { methodPath } from "./service-registration.ts";
 
 export interface UndiciTransportSettings {

@@ -52,6 +52,34 @@ export function sleepInBackground(ms: number): Promise<void> {
   return new Promise((resolve) => void setTimeout(resolve, Math.min(ms, MAX_TIMER_MS)).unref());
 }
 
+/** A sleep that can be cut short. */
+export class Sleeper {
+  readonly #clock: Clock;
+  #current: AbortController | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /**
+   * Resolves after `ms`, or earlier if {@link wake} is called. Only one sleep may be in progress at
+   * a time.
+   */
+  async sleep(ms: number): Promise<void> {
+    const current = (this.#current = new AbortController());
+    try {
+      await this.#clock.sleep(ms, current.signal);
+    } catch (error) {
+      if (!current.signal.aborted) throw error;
+    }
+  }
+
+  /** Ends the current sleep, if any. */
+  wake(): void {
+    this.#current?.abort();
+  }
+}
+
 /**
  * Waits for `ms` milliseconds unless `signal` aborts first. We avoid `setTimeout` from
  * `node:timers/promises` because it creates an error for every aborted wait. That would be

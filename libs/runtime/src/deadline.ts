@@ -1,6 +1,6 @@
 import { DeadlineExceededError } from "@hearth/errors";
 
-import { runningMs, systemClock, type Clock } from "./clock.ts";
+import { type Clock, runningMs, systemClock } from "./clock.ts";
 
 /**
  * The abort reason for timers that are no longer needed. Using a shared value avoids creating an
@@ -81,6 +81,32 @@ class ChildController extends AbortController implements Disposable {
  */
 export function remainingMs(signal: AbortSignal | undefined): number {
   return endMsOf(signal) - runningMs(systemClock);
+}
+
+/**
+ * Runs `work` with a {@link deadline}. When the deadline passes, this function rejects immediately,
+ * even if `work` ignores its signal.
+ *
+ * @param parent - if this signal aborts, we forward the abort to `work`, but still wait for `work`
+ *   to finish.
+ * @throws {DeadlineExceededError} if the deadline passes. The error message uses `what` as the name
+ *   of the operation.
+ */
+export async function withTimeLimit<T>(
+  { ms, what }: { readonly ms: number; readonly what: string },
+  clock: Pick<Clock, "sleep">,
+  work: (signal: AbortSignal) => Promise<T>,
+  parent?: AbortSignal,
+): Promise<T> {
+  using limit = deadline(ms, clock, parent, what);
+  const { signal } = limit;
+  const expired = new Promise<never>((_resolve, reject) => {
+    const onAbort = (): void => {
+      if (!parent?.aborted) reject(signal.reason);
+    };
+    signal.addEventListener("abort", onAbort, { once: true });
+  });
+  return await Promise.race([work(signal), expired]);
 }
 
 /** Calls `onEnd` when the process has been able to run for `ms`, unless `signal` aborts first. */

@@ -9,35 +9,34 @@ import type { Logger } from "@hearth/telemetry";
 import { type Caller, type CallerSettings, fairnessKeyOf } from "@hearth/tenancy";
 import { fastify, type FastifyInstance } from "fastify";
 
-import { countPlainResponses } from "./limits/bounded-responses.ts";
+import { countPlainResponses, reportEvictedResponses, ResponseMemory } from "./limits/bounded-responses.ts";
 import { crossOriginProtection } from "./access/cross-origin-protection.ts";
-import { admitByRole, auditInterceptor, callRoles, declaredCalls } from "./access/call-roles.ts";
-import { type DeclaredRoute, enforceRouteRoles } from "./access/route-roles.ts";
-import { identifyCaller } from "./access/callers.ts";
-import { internalTokenCheck } from "./access/internal-token.ts";
-import { fairnessKeyOfClient, fairnessKeyOfPeer } from "./access/fairness-keys.ts";
-import { limitConnections } from "./connections/connection-limit.ts";
-import type { OpenConnections } from "./connections/open-connections.ts";
+import {
+  admitByRole,
+  auditInterceptor,
+  callRoles,
+  declaredCalls,
+  type DeclaredRoute,
+  enforceRouteRoles,
+} from "./access/roles.ts";
+import { fairnessKeyOfClient, fairnessKeyOfPeer, identifyCaller } from "./access/callers.ts";
+import { internalTokenCheck } from "./access/internal-calls.ts";
+import { limitConnections, type OpenConnections } from "./connections/open-connections.ts";
 import { type ConnectionLimits, DualProtocolServer } from "./connections/dual-protocol-server.ts";
 import { directRoute } from "./routing/direct-route.ts";
 import type { TlsSource } from "./connections/tls-acceptor.ts";
 import { Drain } from "./connections/drain.ts";
-import { dropOverlongTimeouts } from "./limits/overlong-timeouts.ts";
+import { addDefaultContentType, dropOverlongTimeouts, requestPath } from "./routing/normalize-request.ts";
 import { type HealthStatus, healthService } from "./operations/health.ts";
-import { countRequests, type RequestCounting } from "./observation/http-metrics.ts";
-import { alsoListenOnLoopback, listenOn } from "./connections/listen-addresses.ts";
-import { handleUnrouted } from "./routing/not-found.ts";
+import { countRequests, type RequestCounting, traceRequests } from "./observation/instrumentation.ts";
+import { alsoListenOnLoopback, listenOn } from "./connections/listen.ts";
+import { handleUnrouted, plainErrorHandler } from "./routing/plain-errors.ts";
 import { observe, type RequestObserver } from "./observation/observed-requests.ts";
 import { admitCalls, restrictOperatorRoutes, type OperatorAccess } from "./access/operator-access.ts";
-import { plainErrorHandler } from "./routing/plain-errors.ts";
 import { compressPlainResponses } from "./routing/response-gzip.ts";
-import { reportEvictedResponses, ResponseMemory } from "./limits/response-memory.ts";
-import { requestPath } from "./routing/request-path.ts";
 import { RequestMemory } from "./limits/request-memory.ts";
 import { admission } from "./limits/admission.ts";
 import { type CallBounds, rpcOptions, rpcRoutes, type RpcRoutesOptions } from "./routing/rpc-routes.ts";
-import { traceRequests } from "./observation/trace-requests.ts";
-import { addDefaultContentType } from "./routing/untyped-bodies.ts";
 
 export interface ListenerSettings extends CallBounds {
   /** The address to listen on, or an empty string to listen on all IPv6 and IPv4 addresses. */

@@ -7,7 +7,7 @@ import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
 
 import { needs, type Routes, sendPlainError } from "../src/index.ts";
 import { acceptsEncoding } from "../src/routing/response-gzip.ts";
-import { routeLabel } from "../src/observation/http-metrics.ts";
+import { routeLabel } from "../src/observation/instrumentation.ts";
 import { startServer } from "./support/start-server.ts";
 
 const routes: Routes = (app) => {

@@ -3,18 +3,16 @@ import { scheduler } from "node:timers/promises";
 import { assertNever } from "@hearth/errors";
 import prom from "prom-client";
 
-import { BoundedLabel } from "./bounded-label.ts";
-import { boundTenants } from "./tenant-label.ts";
+import { BoundedLabel, boundTenants } from "./bounded-label.ts";
 
 /**
  * A thin layer over prom-client. All metrics of a service are declared in one list, from which
  * TypeScript derives the labels of each metric, so that a missing label is a compile error.
  *
  *     const metrics = registry.define({
- *       profilesReceived: counter("distributor_profiles_received_total", "Profiles received.", ["tenant"]),
- *       flushSeconds: histogram("segment_flush_segment_duration_seconds", "…", buckets.storeSeconds, ["shard"]),
- *     });
- *     metrics.profilesReceived.inc({ tenant });
+ *       profilesReceived: counter("distributor_profiles_received_total", "Profiles received.",
+ *       ["tenant"]), flushSeconds: histogram("segment_flush_segment_duration_seconds", "…",
+ *       buckets.storeSeconds, ["shard"]), }); metrics.profilesReceived.inc({ tenant });
  */
 
 /**

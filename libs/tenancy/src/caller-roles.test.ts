@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { Caller } from "./caller.ts";
-import type { Grant, Identity, Role } from "./identity.ts";
-import { authRejectionError } from "./rejection.ts";
+import { authRejectionError, type Grant, type Identity, type Role } from "./identity.ts";
 import { TENANT_HEADER } from "./tenant-id.ts";
 
 const grant = (tenants: readonly string[] | "all", ...roles: Role[]): Grant => ({

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { describe, expect, it } from "@jest/globals";
 
 import { Caller } from "./caller.ts";
-import { fairnessKeyOf } from "./tenant-list.ts";
+import { fairnessKeyOf } from "./tenant-id.ts";
 
 function callerWith(headers: IncomingHttpHeaders, remoteAddress = "127.0.0.1"): Caller {
   return new Caller({ headers, remoteAddress }, { multitenancyEnabled: true });

@@ -2,9 +2,8 @@ import type { IncomingHttpHeaders } from "node:http";
 
 import { UnauthenticatedError } from "@hearth/errors";
 
-import { CLUSTER_ROLES, covers, type Identity, type RequiredRole } from "./identity.ts";
+import { type AuthRejection, CLUSTER_ROLES, covers, type Identity, type RequiredRole } from "./identity.ts";
 import { isDirectAndLocal } from "./local-request.ts";
-import type { AuthRejection } from "./rejection.ts";
 import { checkTenantId, DEFAULT_TENANT, noTenant, parseTenants, TENANT_HEADER } from "./tenant-id.ts";
 
 export interface CallerSettings {

@@ -1,5 +1,8 @@
 export { Caller, type CallerSettings } from "./caller.ts";
 export {
+  type AuthRejection,
+  authRejectionError,
+  type AuthRejectionReason,
   CLUSTER_ROLES,
   type Grant,
   type Identity,
@@ -8,7 +11,12 @@ export {
   type Role,
   ROLES,
 } from "./identity.ts";
-export { type AuthRejection, authRejectionError, type AuthRejectionReason } from "./rejection.ts";
-export { onlyTenant, fairnessKeyOf, tenantOfPush } from "./tenant-list.ts";
-export { checkTenantId, DEFAULT_TENANT, TENANT_HEADER } from "./tenant-id.ts";
+export {
+  checkTenantId,
+  DEFAULT_TENANT,
+  fairnessKeyOf,
+  onlyTenant,
+  TENANT_HEADER,
+  tenantOfPush,
+} from "./tenant-id.ts";
 export { authorityOf, hostName, isLoopback } from "./local-request.ts";

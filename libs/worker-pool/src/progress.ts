@@ -7,6 +7,9 @@
  * protected call such as one of zlib, would abort the whole process.
  */
 
+import { syncBuiltinESMExports } from "node:module";
+import zlib from "node:zlib";
+
 const STEPS_WORD = 0;
 const INPUT_KIB_WORD = 1;
 const KEY_LENGTH_WORD = 2;
@@ -112,16 +115,6 @@ export async function whileLoading<T>(load: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Like {@link whileLoading}, for a synchronous call. Such calls must not be nested. */
-export function withoutTermination<T>(call: () => T): T {
-  own?.beginCall();
-  try {
-    return call();
-  } finally {
-    own?.endCall();
-  }
-}
-
 /** Notes that this thread now works for `fairnessKey`, which the log names if it stalls or dies. */
 export function beginWork(fairnessKey: string): void {
   own?.begin(fairnessKey);
@@ -135,4 +128,31 @@ export function beginWork(fairnessKey: string): void {
  */
 export function reportProgress(inputBytes = 0): void {
   own?.step(inputBytes);
+}
+
+/**
+ * Keeps this thread from being terminated during a synchronous call of `node:zlib`. If that happens
+ * between the creation of a stream and its initialization, Node 24 aborts the whole process with
+ * "close before init". We wrap the module itself, so that no caller or dependency can forget it.
+ * Only a function that was stored in a variable before this call stays unprotected.
+ */
+export function protectZlib(): void {
+  for (const [name, call] of Object.entries(zlib)) {
+    if (!/^create|Sync$/u.test(name) || typeof call !== "function") continue;
+    const protectedCall = (...args: unknown[]): unknown =>
+      withoutTermination(() => Reflect.apply(call, zlib, args));
+    // Some functions of Node 26 are read-only, so an assignment would throw.
+    Object.defineProperty(zlib, name, { value: protectedCall });
+  }
+  syncBuiltinESMExports();
+}
+
+/** Like {@link whileLoading}, for a synchronous call. Such calls must not be nested. */
+function withoutTermination<T>(call: () => T): T {
+  own?.beginCall();
+  try {
+    return call();
+  } finally {
+    own?.endCall();
+  }
 }

@@ -2,11 +2,10 @@ import { parentPort } from "node:worker_threads";
 import { invariant } from "@hearth/errors";
 
 import { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
-import { SMALL_TASK_BYTES } from "./memory/memory-need.ts";
-import { noteGarbage, startWorkerCollections } from "./memory/thread-garbage.ts";
+import { SMALL_TASK_BYTES } from "./memory/memory-pool.ts";
+import { noteGarbage, startWorkerCollections } from "./memory/process-memory.ts";
 import { measureOwnMemory, shareMeter } from "./memory/thread-memory.ts";
-import { shareProgress } from "./progress.ts";
-import { protectZlib } from "./protect-zlib.ts";
+import { protectZlib, shareProgress } from "./progress.ts";
 import { Transferring } from "./worker-task.ts";
 
 /** A message from a `Thread` to `serveCalls`. */

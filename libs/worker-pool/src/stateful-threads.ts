@@ -1,8 +1,7 @@
 import { failureClassOf, ResourceExhaustedError, StalledError, UnavailableError } from "@hearth/errors";
 import { KeyedSemaphore, untilAborted } from "@hearth/runtime";
 
-import type { MemoryPool } from "./memory/memory-pool.ts";
-import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
+import { type MemoryNeed, type MemoryPool, SMALL_TASK_BYTES } from "./memory/memory-pool.ts";
 import { type CallOptions, Thread, ThreadLostError, type ThreadOptions } from "./thread.ts";
 
 export interface StatefulThreadsOptions<Request> extends Pick<ThreadOptions, "role" | "entry"> {

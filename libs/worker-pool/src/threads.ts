@@ -1,8 +1,12 @@
 import type { MessagePort } from "node:worker_threads";
 import { MemoryLimitError, StalledError, UnavailableError } from "@hearth/errors";
 import { KeyedSemaphore, sleepInBackground, systemClock } from "@hearth/runtime";
-import type { MemoryPool, Reservation } from "./memory/memory-pool.ts";
-import { type MemoryNeed, SMALL_TASK_BYTES } from "./memory/memory-need.ts";
+import {
+  type MemoryNeed,
+  type MemoryPool,
+  type Reservation,
+  SMALL_TASK_BYTES,
+} from "./memory/memory-pool.ts";
 import { Thread, ThreadLostError, type ThreadOptions } from "./thread.ts";
 import { BACKLOG_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedule.ts";
 import type { TaskCall } from "./worker-task.ts";

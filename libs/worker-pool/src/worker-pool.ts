@@ -1,11 +1,10 @@
-import type { MessagePort } from "node:worker_threads";
 import { fileURLToPath } from "node:url";
+import type { MessagePort } from "node:worker_threads";
 
 import { ResourceExhaustedError, UnavailableError } from "@hearth/errors";
-import { untilAborted } from "@hearth/runtime";
+import { ResourcePool, untilAborted } from "@hearth/runtime";
 
-import type { MemoryNeed } from "./memory/memory-need.ts";
-import { FairShareLimiter } from "./fair-share-limiter.ts";
+import type { MemoryNeed } from "./memory/memory-pool.ts";
 import type { TaskThreads } from "./threads.ts";
 import { bytesIn, type WorkerTask } from "./worker-task.ts";
 
@@ -126,5 +125,47 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     while (this.#awaited.size > 0) await Promise.allSettled(this.#awaited);
+  }
+}
+
+/** One request can make several tasks, so fair shares are computed from at least this total. */
+const MIN_SHARED_CAPACITY = 16;
+
+/**
+ * Limits the number of outstanding tasks without letting one fairness key (usually a tenant) lock
+ * out all others. Any task is admitted until the total reaches `size`. Beyond that, only keys below
+ * their fair share (an equal part of `size`) are admitted, up to a hard limit of twice `size`.
+ */
+export class FairShareLimiter {
+  readonly #size: number;
+  readonly #tasks: ResourcePool;
+
+  constructor(size: number) {
+    this.#size = size;
+    this.#tasks = new ResourcePool({ capacity: Math.max(size, MIN_SHARED_CAPACITY) });
+  }
+
+  /** The total number of tasks across all fairness keys. */
+  get count(): number {
+    return this.#tasks.total;
+  }
+
+  /**
+   * Returns whether `fairnessKey` may add another task. Pass an empty string for shared work that
+   * belongs to no single tenant.
+   */
+  hasCapacityFor(fairnessKey: string): boolean {
+    if (this.count < this.#size) return true;
+    const isBelowFairShare =
+      fairnessKey !== "" && this.#tasks.usedBy(fairnessKey) < this.#tasks.fairShare(fairnessKey);
+    return isBelowFairShare && this.count < 2 * this.#size;
+  }
+
+  enter(fairnessKey: string): void {
+    this.#tasks.add(fairnessKey, 1);
+  }
+
+  leave(fairnessKey: string): void {
+    this.#tasks.add(fairnessKey, -1);
   }
 }

@@ -8,8 +8,12 @@ import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
 import { CHECK_MS, type MeasuredThread, MemoryLimiter, splitUsage } from "../src/memory/memory-limiter.ts";
-import { BACKGROUND_WAIT_MS, MemoryPool, type Reservation } from "../src/memory/memory-pool.ts";
-import type { TaskKind } from "../src/memory/memory-need.ts";
+import {
+  BACKGROUND_WAIT_MS,
+  MemoryPool,
+  type Reservation,
+  type TaskKind,
+} from "../src/memory/memory-pool.ts";
 
 const MIB = 2 ** 20;
 const LIMIT_BYTES = 512 * MIB;

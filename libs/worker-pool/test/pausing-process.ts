@@ -6,7 +6,7 @@ import { setImmediate } from "node:timers/promises";
 import { runInThisContext } from "node:vm";
 import { systemClock } from "@hearth/runtime";
 
-import { collectIfGrown, collectWhenGrown } from "../src/memory/thread-garbage.ts";
+import { collectIfGrown, collectWhenGrown } from "../src/memory/process-memory.ts";
 
 /** Like the classes on our data path, it has no instance between tasks. */
 class Sum {

@@ -9,8 +9,7 @@ import type { Transport } from "@connectrpc/connect";
 import { ManualClock } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import type { Sink } from "./discovery/discovery.ts";
-import { fileDiscovery } from "./discovery/files.ts";
+import { fileDiscovery, type Sink } from "./discovery/discovery.ts";
 import { download } from "./http/download.ts";
 import { httpGet, type Get } from "./http/http-get.ts";
 import { Buffers } from "./scraping/memory.ts";

@@ -11,18 +11,20 @@ import { dirname, join, resolve } from "node:path";
 import { makeFolders, throwIfAborted, untilAborted, type Clock, type Random } from "@hearth/runtime";
 
 import { checkKey, checkPrefix, STAGING_FOLDER } from "../key.ts";
-import { type ObjectContent, slicesOf } from "../object-content.ts";
 import {
-  ObjectExistsError,
   type ByteRange,
+  checkRange,
   type ListEntry,
   type ListOptions,
+  type ObjectContent,
+  ObjectExistsError,
   type ObjectInfo,
   type ObjectStore,
   type PutOptions,
+  rangeBeyondEnd,
+  slicesOf,
 } from "../object-store.ts";
 import { SEGMENTS_PREFIX } from "../object-keys.ts";
-import { checkRange, rangeBeyondEnd } from "../range.ts";
 import { expectBucket, expectWritable, makeStaging } from "./bucket-folder.ts";
 import { DurableFolders, syncFolder } from "./durable-folders.ts";
 import { errnoOf, isMissingPath, objectFailure, readFailure, writeFailure } from "./file-errors.ts";

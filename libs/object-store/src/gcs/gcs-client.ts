@@ -2,9 +2,19 @@ import type { GcsSettings } from "@hearth/config";
 import { outboundPool } from "@hearth/rpc/outbound";
 import { GoogleAuth, type JWTInput } from "google-auth-library";
 
-import type { ObjectContent } from "../object-content.ts";
-import type { ByteRange, ListEntry, ObjectInfo, PutOptions } from "../object-store.ts";
-import { md5Of, rangeOfResponse } from "../remote/body.ts";
+import type { ByteRange, ListEntry, ObjectContent, ObjectInfo, PutOptions } from "../object-store.ts";
+import {
+  encode,
+  type HeaderMap,
+  type HttpRequest,
+  type HttpResponse,
+  IDLE_CONNECTION_MS,
+  md5Of,
+  queryString,
+  rangeHeader,
+  rangeOfResponse,
+  sendRequest,
+} from "../remote/http-request.ts";
 import {
   expectGenuine,
   kindOfStatus,
@@ -16,16 +26,6 @@ import {
   type Page,
   type PageRequest,
 } from "../remote/bucket-client.ts";
-import {
-  encode,
-  IDLE_CONNECTION_MS,
-  queryString,
-  rangeHeader,
-  sendRequest,
-  type HeaderMap,
-  type HttpRequest,
-  type HttpResponse,
-} from "../remote/http-request.ts";
 
 const OPERATIONS = {
   put: { name: "objects.insert", permission: "storage.objects.create" },

@@ -1,5 +1,13 @@
-import type { ObjectContent } from "../object-content.ts";
-import type { ByteRange, ListEntry, ListOptions, ObjectInfo, PutOptions } from "../object-store.ts";
+import { storageFailure, UnavailableError } from "@hearth/errors";
+
+import type {
+  ByteRange,
+  ListEntry,
+  ListOptions,
+  ObjectContent,
+  ObjectInfo,
+  PutOptions,
+} from "../object-store.ts";
 
 /**
  * Implements the protocol of one storage service. Each call makes a single attempt and throws a
@@ -138,4 +146,38 @@ export function expectGenuine(isGenuine: boolean): asserts isGenuine {
   if (isGenuine) return;
   const explanation = "the response did not come from the storage service; check the endpoint and any proxy";
   throw new RequestError("transient", "InvalidResponse", explanation);
+}
+
+const MAX_EXPLANATION_CHARACTERS = 600;
+/** A server or proxy may send any text as its error code. Clients see only codes of this form. */
+const PLAIN_CODE = /^(?:[A-Z]\w{0,59}|[a-zA-Z]{1,60}|HTTP \d{3})$/u;
+/** An error may repeat the request's URL, whose query can hold a signature. */
+const QUERY_VALUE = /([?&][\w-]{1,60}=)[^\s&"']+/gu;
+
+/**
+ * Thrown when the storage service fails or rejects a request. The code is always `unavailable`,
+ * even for a missing permission, so that agents keep their profiles and retry. Because the message
+ * is sent to clients, it omits the bucket name and the identity that made the request.
+ */
+export class StorageError extends UnavailableError {
+  readonly failure: RequestError;
+  /** A detailed description of the failure, intended for operators rather than clients. */
+  readonly report: string;
+
+  constructor(failure: RequestError, { name, permission, identity, bucket, endpoint }: OperationInfo) {
+    const code = PLAIN_CODE.test(failure.code) ? failure.code : "an unknown error";
+    super(storageFailure({ problem: `object storage failed with ${code} on ${name}` }));
+    this.failure = failure;
+    const explanation = failure.message
+      .replaceAll(/\s+/gu, " ")
+      .trim()
+      .replaceAll(QUERY_VALUE, "$1***")
+      .slice(0, MAX_EXPLANATION_CHARACTERS);
+    this.report = [
+      `${code} on ${name} as ${identity}`,
+      ...(failure.kind === "denied" ? [`needs ${permission}`] : []),
+      ...(explanation === "" ? [] : [explanation.replace(/\.$/u, "")]),
+      `bucket=${bucket} endpoint=${endpoint}`,
+    ].join(": ");
+  }
 }

@@ -2,20 +2,19 @@ import { CanceledError } from "@hearth/errors";
 import { throwIfAborted, untilAborted } from "@hearth/runtime";
 
 import { checkKey, checkPrefix, isValidKey, STAGING_FOLDER } from "../key.ts";
-import type { ObjectContent } from "../object-content.ts";
-import type {
-  ByteRange,
-  ListEntry,
-  ListOptions,
-  ObjectInfo,
-  ObjectStore,
-  PutOptions,
+import {
+  type ByteRange,
+  checkRange,
+  type ListEntry,
+  type ListOptions,
+  type ObjectContent,
+  type ObjectInfo,
+  type ObjectStore,
+  type PutOptions,
 } from "../object-store.ts";
-import { checkRange } from "../range.ts";
 import type { BucketClient } from "./bucket-client.ts";
-import { ConditionalPuts } from "./conditional-put.ts";
+import { ConditionalPuts, withScratchObject } from "./conditional-put.ts";
 import { RetryingBucket, type RemoteDeps, type RemoteSettings } from "./retrying-bucket.ts";
-import { withScratchObject } from "./scratch-object.ts";
 
 /**
  * How long a successful put counts as proof of write access. During this time, health checks only

@@ -13,20 +13,26 @@ import {
 } from "@hearth/runtime";
 
 import { compareKeys, keyPrefixOf } from "../key.ts";
-import { bytesOf, type ObjectContent } from "../object-content.ts";
 import {
-  ObjectExistsError,
-  ObjectNotFoundError,
-  ObjectUnreadableError,
   type ByteRange,
+  bytesOf,
   type ListEntry,
   type ListOptions,
+  type ObjectContent,
+  ObjectExistsError,
   type ObjectInfo,
+  ObjectNotFoundError,
+  ObjectUnreadableError,
   type PutOptions,
+  rangeBeyondEnd,
 } from "../object-store.ts";
-import { rangeBeyondEnd } from "../range.ts";
-import { asRequestError, RequestError, type BucketClient, type Operation } from "./bucket-client.ts";
-import { StorageError } from "./storage-error.ts";
+import {
+  asRequestError,
+  type BucketClient,
+  type Operation,
+  RequestError,
+  StorageError,
+} from "./bucket-client.ts";
 
 export type RemoteSettings = Pick<
   StorageSettings,

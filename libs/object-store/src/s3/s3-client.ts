@@ -1,11 +1,11 @@
+import { hash } from "node:crypto";
 import { readFile } from "node:fs/promises";
+
 import type { S3Settings } from "@hearth/config";
-import { FailedPreconditionError } from "@hearth/errors";
+import { assertNever, FailedPreconditionError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 
-import type { ObjectContent } from "../object-content.ts";
-import type { ByteRange, ObjectInfo, PutOptions } from "../object-store.ts";
-import { md5Of, parseContentRange, rangeOfResponse } from "../remote/body.ts";
+import type { ByteRange, ObjectContent, ObjectInfo, PutOptions } from "../object-store.ts";
 import {
   asRequestError,
   expectGenuine,
@@ -16,8 +16,14 @@ import {
   type Page,
   type PageRequest,
 } from "../remote/bucket-client.ts";
-import { rangeHeader, type HttpResponse } from "../remote/http-request.ts";
-import { encryptionHeaders, type EncryptionHeaders } from "./encryption.ts";
+import {
+  type HeaderMap,
+  type HttpResponse,
+  md5Of,
+  parseContentRange,
+  rangeHeader,
+  rangeOfResponse,
+} from "../remote/http-request.ts";
 import { decodePage } from "./responses.ts";
 import { S3Connection, type S3Deps } from "./s3-connection.ts";
 
@@ -123,6 +129,43 @@ class S3Client implements BucketClient {
       ...rangeHeader(range),
     };
     return expectObject(await this.#connection.send({ method: "GET", key, headers }, signal));
+  }
+}
+
+export interface EncryptionHeaders {
+  readonly put: HeaderMap;
+  readonly get: HeaderMap;
+}
+
+const SSE = "x-amz-server-side-encryption";
+
+/** Returns the headers for server-side encryption. Reads need them only for SSE-C. */
+function encryptionHeaders(settings: S3Settings): EncryptionHeaders {
+  switch (settings.s3SseType) {
+    case "":
+      return { put: {}, get: {} };
+    case "SSE-S3":
+      return { put: { [SSE]: "AES256" }, get: {} };
+    case "SSE-KMS": {
+      const { s3SseKmsKeyId: keyId, s3SseKmsEncryptionContext: context } = settings;
+      const put = {
+        [SSE]: "aws:kms",
+        ...(keyId === "" ? {} : { [`${SSE}-aws-kms-key-id`]: keyId }),
+        ...(context === "" ? {} : { [`${SSE}-context`]: Buffer.from(context).toString("base64") }),
+      };
+      return { put, get: {} };
+    }
+    case "SSE-C": {
+      const key = Buffer.from(settings.s3SseCustomerKey, "base64");
+      const headers = {
+        [`${SSE}-customer-algorithm`]: "AES256",
+        [`${SSE}-customer-key`]: key.toString("base64"),
+        [`${SSE}-customer-key-md5`]: hash("md5", key, "base64"),
+      };
+      return { put: headers, get: headers };
+    }
+    default:
+      return assertNever(settings.s3SseType);
   }
 }
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { retry, systemClock, systemRandom } from "@hearth/runtime";
 
-import { openContainer } from "../../src/azure/container.ts";
+import { openContainer } from "../../src/azure/azure-client.ts";
 import { S3Connection } from "../../src/s3/s3-connection.ts";
 import { settingsOf, signal } from "../open-store.ts";
 

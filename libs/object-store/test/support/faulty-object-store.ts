@@ -1,11 +1,11 @@
 import { UnavailableError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 
-import type { ObjectContent } from "../../src/object-content.ts";
 import type {
   ByteRange,
   ListEntry,
   ListOptions,
+  ObjectContent,
   ObjectInfo,
   ObjectStore,
   PutOptions,

@@ -1,18 +1,20 @@
 import { throwIfAborted, type Clock } from "@hearth/runtime";
 
 import { checkKey, checkPrefix, compareKeys } from "../../src/key.ts";
-import { bytesOf, type ObjectContent } from "../../src/object-content.ts";
 import {
-  ObjectExistsError,
-  ObjectNotFoundError,
   type ByteRange,
+  bytesOf,
+  checkRange,
   type ListEntry,
   type ListOptions,
+  type ObjectContent,
+  ObjectExistsError,
   type ObjectInfo,
+  ObjectNotFoundError,
   type ObjectStore,
   type PutOptions,
+  rangeBeyondEnd,
 } from "../../src/object-store.ts";
-import { checkRange, rangeBeyondEnd } from "../../src/range.ts";
 
 interface StoredObject {
   readonly bytes: Uint8Array<ArrayBuffer>;

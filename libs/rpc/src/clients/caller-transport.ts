@@ -4,9 +4,7 @@ import { GatewayService } from "@hearth/proto/hearth/gateway/v1";
 import { systemClock, TimeSlicer } from "@hearth/runtime";
 import type { Caller } from "@hearth/tenancy";
 
-import { errorOf } from "../connect-response.ts";
-import { decodeInParts } from "../decode-in-parts.ts";
-import { encodeRequest } from "../encode-request.ts";
+import { decodeInParts, encodeRequest, errorOf } from "../codec.ts";
 import { methodPath } from "../service-registration.ts";
 import { timeLeftMs } from "./service-pool.ts";
 

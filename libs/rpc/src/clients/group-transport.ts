@@ -1,6 +1,6 @@
 import type { Transport } from "@connectrpc/connect";
 import { Code, DomainError, NotLeaderError, UnavailableError } from "@hearth/errors";
-import { abortReason } from "../abort-reason.ts";
+import { abortReason } from "../error-mapping.ts";
 import { deadline, runningMs, type Clock, type Random } from "@hearth/runtime";
 
 import type { Connection } from "./connection.ts";

@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import { Code, DeadlineExceededError, InvalidArgumentError, UnavailableError } from "@hearth/errors";
 import { TenantService } from "@hearth/proto/hearth/metastore/v1";
 import type { ClosableTransport } from "../undici-transport.ts";
-import { errorInterceptor } from "../error-interceptor.ts";
+import { errorInterceptor } from "../server-interceptors.ts";
 import { implement } from "../service-registration.ts";
 import { inProcessTransport } from "../in-process-transport.ts";
 import { type Clock, deadline, seededRandom, systemClock } from "@hearth/runtime";

@@ -1,6 +1,6 @@
 import type { Transport } from "@connectrpc/connect";
 import { Code, DomainError, UnavailableError } from "@hearth/errors";
-import { abortReason } from "../abort-reason.ts";
+import { abortReason } from "../error-mapping.ts";
 import {
   type ClosableTransport,
   undiciTransport,
@@ -20,8 +20,7 @@ import type { Logger } from "@hearth/telemetry";
 
 import { Connection } from "./connection.ts";
 import { HealthCheckedTransport } from "./health-checked-transport.ts";
-import { type Resolvers, resolveTarget } from "./resolve.ts";
-import { describeTarget, type Address, type Target } from "./target.ts";
+import { type Address, describeTarget, type Resolvers, resolveTarget, type Target } from "./target.ts";
 import { UnavailabilityTracker } from "./unavailability.ts";
 
 /** The limits on connections apply to each process. Without `tls`, they are not encrypted. */

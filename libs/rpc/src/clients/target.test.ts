@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { resolveTarget } from "./resolve.ts";
-import { parseTarget } from "./target.ts";
+import { parseTarget, resolveTarget } from "./target.ts";
 
 describe("parseTarget", () => {
   it.each([

@@ -5,9 +5,9 @@
  */
 import { Agent as PlainAgent } from "node:http";
 import { Agent as TlsAgent, type AgentOptions } from "node:https";
-import { Agent, errors, Pool, ProxyAgent, type buildConnector, type Dispatcher } from "undici";
 
-import { boundFraming } from "./framing.ts";
+import { Agent, type buildConnector, type Dispatcher, errors, Pool, ProxyAgent } from "undici";
+
 import { proxyFor } from "./proxy.ts";
 
 export type OutboundPool = Dispatcher;
@@ -63,3 +63,34 @@ function failingOnHangUp({ connect }: Tunnel): buildConnector.connector {
       result[0] instanceof errors.SocketError ? done(new Error("the proxy hung up"), null) : done(...result),
     );
 }
+
+const MAX_INTERIM_RESPONSES = 8;
+/** A body may have this many chunks, plus one for every `MIN_CHUNK_BYTES` of its size. */
+const FREE_CHUNKS = 4096;
+const MIN_CHUNK_BYTES = 128;
+
+/**
+ * Fails a response that keeps the main thread busy with interim (1xx) responses or tiny chunks,
+ * which a limit on the size of its body does not prevent. undici itself limits headers and
+ * trailers.
+ */
+const boundFraming: Dispatcher.DispatcherComposeInterceptor = (dispatch) => (options, handler) => {
+  let interimCount = 0;
+  let chunksLeft = FREE_CHUNKS;
+  return dispatch(options, {
+    onRequestStart: (...args) => handler.onRequestStart?.(...args),
+    onRequestUpgrade: (...args) => handler.onRequestUpgrade?.(...args),
+    onResponseStart(controller, status, ...rest) {
+      if (status >= 200) handler.onResponseStart?.(controller, status, ...rest);
+      else if (++interimCount > MAX_INTERIM_RESPONSES)
+        controller.abort(new Error(`the server sent more than ${MAX_INTERIM_RESPONSES} interim responses`));
+    },
+    onResponseData(controller, chunk) {
+      chunksLeft += chunk.length / MIN_CHUNK_BYTES - 1;
+      if (chunksLeft >= 0) handler.onResponseData?.(controller, chunk);
+      else controller.abort(new Error(`the server sent too many chunks of under ${MIN_CHUNK_BYTES} bytes`));
+    },
+    onResponseEnd: (...args) => handler.onResponseEnd?.(...args),
+    onResponseError: (...args) => handler.onResponseError?.(...args),
+  });
+};

@@ -4,10 +4,11 @@ import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
-import { ManualClock } from "@hearth/testing";
 
-import { HttpClient } from "./http-client.ts";
+import { ManualClock } from "@hearth/testing";
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+
+import { errorExcerpt, HttpClient } from "./http-client.ts";
 
 const pem = (name: string): string =>
   readFileSync(join(import.meta.dirname, "..", "..", "test", "certificates", name), "utf8");
@@ -51,4 +52,23 @@ describe("HttpClient", () => {
     await using client = new HttpClient({ ...OPTIONS, ca }, clock);
     await expect(client.send({ method: "GET", url: urlOf(path) }, signal)).rejects.toThrow(want);
   });
+});
+
+const URL_WITH_KEYS = new URL(
+  "https://ann:pass%40word@mimir/hooks/T0123456789/write?key=canary%2B1234&barekey",
+);
+const HEADERS = { authorization: `Basic ${btoa("bob:hunter2")}`, "x-key": "Bearer abc.defghi" };
+
+it.each([
+  ["out of order sample\n", "out of order sample"],
+  [
+    "no backend for /hooks/T0123456789/write?key=canary%2B1234&barekey",
+    "no backend for /hooks/***/write?key=***&***",
+  ],
+  ["canary+1234, canary&#43;1234", "***, ***&#43;***"],
+  ["ann:pass@word, bob:hunter2", "***:***, ***:***"],
+  [`${HEADERS.authorization} abc.defghi`, "*** abc.***"],
+  [`${"x".repeat(96)}canary+1234`, `${"x".repeat(96)}***`],
+])("turns the response %j into %j", (text, want) => {
+  expect(errorExcerpt(text, URL_WITH_KEYS, HEADERS)).toBe(want);
 });

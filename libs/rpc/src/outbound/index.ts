@@ -1,3 +1,2 @@
 export { outboundAgent, outboundFetch, outboundPool, type OutboundPool } from "./connections.ts";
-export { credentialsOf, HttpClient, type HttpRequest } from "./http-client.ts";
-export { errorExcerpt } from "./error-excerpt.ts";
+export { credentialsOf, errorExcerpt, HttpClient, type HttpRequest } from "./http-client.ts";

@@ -1,7 +1,9 @@
 import type { IncomingMessage } from "node:http";
 
+import type { InternalToken } from "@hearth/auth";
 import { invariant } from "@hearth/errors";
-import { Caller, type CallerSettings } from "@hearth/tenancy";
+import { INTERNAL_TOKEN_HEADER } from "@hearth/rpc";
+import { Caller, type CallerSettings, fairnessKeyOf, identityName } from "@hearth/tenancy";
 
 const callers = new WeakMap<IncomingMessage, Caller>();
 
@@ -20,4 +22,43 @@ export function callerOf(request: IncomingMessage): Caller {
   const caller = callers.get(request);
   invariant(caller !== undefined, "the server has identified the caller");
   return caller;
+}
+
+/**
+ * Limits charge usage to a fairness key, usually a tenant. This is the fairness key for all callers
+ * that have not authenticated. No tenant can have this name.
+ */
+export const UNAUTHENTICATED = "<unauthenticated>";
+/**
+ * The fairness key for connections that could not authenticate yet, such as those in a TLS
+ * handshake.
+ */
+export const NEW_CONNECTIONS = "<new connections>";
+export const UNAUTHENTICATED_KEYS: readonly string[] = [UNAUTHENTICATED, NEW_CONNECTIONS];
+
+/**
+ * Returns the fairness key of a client's connection, request and response: the name under which
+ * they count toward the server's limits. With authentication off, it is the tenant that the client
+ * names.
+ */
+export function fairnessKeyOfClient({ identity, tenants }: Caller): string {
+  if (identity === undefined) return tenants.length > 0 ? fairnessKeyOf(tenants) : UNAUTHENTICATED;
+  // Count anonymous callers separately, so that they can't displace a tenant's token holders.
+  if (identity.type === "anonymous") return tenants.length > 0 ? "<anonymous>" : UNAUTHENTICATED;
+  if (identity.grants.length === 0) return UNAUTHENTICATED;
+  return tenants.length > 0 ? fairnessKeyOf(tenants) : identityName(identity);
+}
+
+/**
+ * Returns the fairness key for a caller on an internal port. Each port has a key of its own, so
+ * that a flood of internal calls doesn't cost Raft its connections.
+ */
+export function fairnessKeyOfPeer(
+  { request }: Caller,
+  token: InternalToken | undefined,
+  port: number,
+): string {
+  const sent = request.headers[INTERNAL_TOKEN_HEADER];
+  const isPeer = !token?.isRequired || (typeof sent === "string" && token.accepts(sent));
+  return isPeer ? `<port ${port}>` : UNAUTHENTICATED;
 }

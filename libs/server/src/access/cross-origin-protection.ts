@@ -7,10 +7,9 @@ import { rejection, type Rejection } from "@hearth/errors";
 import { methodPath, type ServiceRegistration } from "@hearth/rpc";
 import { authorityOf, hostName } from "@hearth/tenancy";
 
-import { plainErrorBody } from "../observation/connect-failure.ts";
-import { noteFailure } from "../observation/observed-requests.ts";
+import { noteFailure, plainErrorBody } from "../observation/observed-requests.ts";
 import { callerOf } from "./callers.ts";
-import type { DeclaredRoute } from "./route-roles.ts";
+import type { DeclaredRoute } from "./roles.ts";
 import { onlyReads, READ_ONLY_HTTP_METHODS } from "./operator-access.ts";
 
 /**

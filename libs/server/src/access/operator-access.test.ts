@@ -4,9 +4,9 @@ import { ProfileDeletionService } from "@hearth/proto/hearth/deletion/v1";
 import { implement } from "@hearth/rpc";
 import { describe, expect, it } from "@jest/globals";
 
-import type { OperatorAccess } from "../index.ts";
-import { needs } from "../index.ts";
 import { startServer } from "../../test/support/start-server.ts";
+import { needs, type OperatorAccess } from "../index.ts";
+import { accessOnAdminPort, accessOnClientPort } from "./operator-access.ts";
 
 const SERVICE = "/hearth.deletion.v1.ProfileDeletionService";
 const LOCAL_ONLY: OperatorAccess = { type: "local", advice: "use kubectl exec" };
@@ -80,4 +80,24 @@ it.each<Call>([
   { path: "/nodes", method: "GET" },
 ])("the read %j is open to anybody, and must not be cached", async (call) => {
   expect(await send(call, PROXIED)).toMatchObject({ isHandled: true, cacheControl: "private, no-store" });
+});
+
+const ADMIN = { mode: "additional", httpListenPort: 4042, allowRemoteChanges: false } as const;
+
+it.each([
+  { httpListenAddress: "localhost", allowRemoteChanges: false, want: "anybody" },
+  { httpListenAddress: "::1", allowRemoteChanges: false, want: "anybody" },
+  { httpListenAddress: "", allowRemoteChanges: false, want: "local" },
+  { httpListenAddress: "0.0.0.0", allowRemoteChanges: false, want: "local" },
+  { httpListenAddress: "10.0.0.1", allowRemoteChanges: false, want: "local" },
+  { httpListenAddress: "", allowRemoteChanges: true, want: "anybody" },
+])("an admin port with %j", ({ want, ...settings }) => {
+  expect(accessOnAdminPort({ ...ADMIN, ...settings }).type).toBe(want);
+});
+
+it("the client port stays closed to remote changes when the admin port is opened", () => {
+  expect(accessOnClientPort({ ...ADMIN, httpListenAddress: "", allowRemoteChanges: true })).toEqual({
+    type: "local",
+    advice: expect.stringMatching(/kubectl exec.*port-forward.*docker exec.*admin listener on port 4042/u),
+  });
 });

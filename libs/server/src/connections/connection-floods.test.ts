@@ -12,7 +12,7 @@ import { systemClock } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 
 import { type Eviction, OpenConnections } from "./open-connections.ts";
-import { UNAUTHENTICATED } from "../limits/unauthenticated.ts";
+import { UNAUTHENTICATED } from "../access/callers.ts";
 import { needs, readTlsFiles, type Routes, serverTls } from "../index.ts";
 import { type StartOptions, startServer } from "../../test/support/start-server.ts";
 

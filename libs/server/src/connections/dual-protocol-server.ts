@@ -12,14 +12,13 @@ import {
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 
-import { deadline, noteAccepted, systemClock } from "@hearth/runtime";
+import { type Clock, deadline, noteAccepted, systemClock } from "@hearth/runtime";
 
+import { UNAUTHENTICATED } from "../access/callers.ts";
 import { Http1Connections } from "./http1-connections.ts";
 import { sniffProtocol } from "./http2-preface.ts";
 import { type ConnectionCapacity, type OpenConnection, OpenConnections } from "./open-connections.ts";
-import { UNAUTHENTICATED } from "../limits/unauthenticated.ts";
 import { serveOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
-import { hasOwnReadTimeout } from "./read-timeout.ts";
 import { TlsAcceptor, type TlsSource } from "./tls-acceptor.ts";
 import { UnreadBodies } from "./unread-bodies.ts";
 
@@ -306,6 +305,39 @@ export class DualProtocolServer extends Http1Server {
     // first.
     stream.once("finish", () => stream.removeAllListeners("data").resume());
   }
+}
+
+/** The HTTP/1.1 sockets and HTTP/2 streams whose current request has a time limit of its own. */
+const exempt = new WeakSet<object>();
+
+/**
+ * Gives the client `limitMs` to send the body of this request, instead of the listener's
+ * `requestTimeoutMs`. Call this before reading the body.
+ */
+export function replaceReadTimeout(
+  request: IncomingMessage | Http2ServerRequest,
+  limitMs: number,
+  clock: Clock,
+): void {
+  const channel = "stream" in request ? request.stream : request.socket;
+  if (channel.destroyed) return;
+  const limit = deadline(limitMs, clock);
+  const end = (): void => {
+    limit[Symbol.dispose]();
+    exempt.delete(channel);
+    channel.off("close", end);
+  };
+  limit.signal.addEventListener("abort", () => {
+    if ("stream" in request) request.stream.close(constants.NGHTTP2_CANCEL);
+    channel.destroy();
+  });
+  exempt.add(channel);
+  request.once("end", end);
+  channel.once("close", end);
+}
+
+function hasOwnReadTimeout(socketOrStream: object): boolean {
+  return exempt.has(socketOrStream);
 }
 
 function cancel(stream: ServerHttp2Stream): void {

@@ -7,7 +7,7 @@ import { connect as connectSocket } from "node:net";
 import { describe, expect, it } from "@jest/globals";
 
 import { defaultLimits } from "../index.ts";
-import { STARTS_PER_ITERATION } from "../limits/request-scheduler.ts";
+import { STARTS_PER_ITERATION } from "../limits/admission.ts";
 import { startServer } from "../../test/support/start-server.ts";
 
 const CHECK = "/grpc.health.v1.Health/Check";

@@ -3,8 +3,8 @@ import type { Socket } from "node:net";
 
 import { yieldToEventLoop } from "@hearth/runtime";
 
-import { freeChunk } from "../limits/body-chunks.ts";
-import { READ_BYTES } from "../limits/unread-requests.ts";
+import { freeChunk } from "../limits/read-body.ts";
+import { READ_BYTES } from "../limits/request-memory.ts";
 
 /** The byte sequence that ends the headers of a request. It also ends a chunked body. */
 const BLANK_LINE = Buffer.from("\r\n\r\n", "latin1");

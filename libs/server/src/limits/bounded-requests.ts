@@ -19,10 +19,8 @@ import {
 } from "@hearth/rpc";
 import { fairnessKeyOf } from "@hearth/tenancy";
 
-import { BodyChunks } from "./body-chunks.ts";
-import { decodeMessage } from "./decode-message.ts";
-import { checkBinaryDecodeCost, checkJsonDecodeCost, SMALL_BYTES } from "./message-bounds.ts";
-import { tooLarge } from "./read-body.ts";
+import { BodyChunks, tooLarge } from "./read-body.ts";
+import { checkBinaryDecodeCost, checkJsonDecodeCost, decodeMessage, SMALL_BYTES } from "./message-bounds.ts";
 import { countBody } from "./request-memory.ts";
 
 /**

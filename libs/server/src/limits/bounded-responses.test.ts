@@ -7,8 +7,8 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { responseFormKey, implement } from "@hearth/rpc";
 import { describe, expect, it } from "@jest/globals";
 
-import { UNAUTHENTICATED } from "./unauthenticated.ts";
-import { countResponse, ResponseMemory } from "./response-memory.ts";
+import { UNAUTHENTICATED } from "../access/callers.ts";
+import { countResponse, ResponseMemory } from "./bounded-responses.ts";
 import { needs } from "../index.ts";
 import { startServer, type StartOptions } from "../../test/support/start-server.ts";
 

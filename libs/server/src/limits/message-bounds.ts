@@ -1,6 +1,7 @@
-import type { DescField, DescMessage } from "@bufbuild/protobuf";
+import { type DescField, type DescMessage, fromBinary, type Message } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { InvalidArgumentError } from "@hearth/errors";
+import { binaryOptions } from "@hearth/rpc";
 
 /**
  * The default maximum number of fields in a message. Messages are decoded on the main thread, so
@@ -57,6 +58,41 @@ export function checkJsonDecodeCost(bytes: Uint8Array, maxFields: number): void 
   requireShortNumbers(bytes);
 }
 
+/**
+ * Describes which fields of a message type contain further values to count. The key is the field
+ * number. The value is the descriptor of the nested message, or `"numbers"` for a packed list of
+ * numbers.
+ */
+type Nested = ReadonlyMap<number, DescMessage | "numbers">;
+
+const nestedOf = new WeakMap<DescMessage, Nested>();
+
+const ZERO = 0x30;
+const NINE = 0x39;
+const COMMA = 0x2c;
+const BRACKET = 0x5b;
+const BRACE = 0x7b;
+
+/**
+ * Decodes a binary protobuf message.
+ *
+ * @throws {InvalidArgumentError} if the bytes are malformed. The error text matches what Connect
+ *   would report.
+ */
+export function decodeMessage(schema: DescMessage, bytes: Uint8Array): Message {
+  try {
+    return fromBinary(schema, bytes, binaryOptions);
+  } catch (error) {
+    throw new InvalidArgumentError(
+      {
+        reason: "invalid_request",
+        problem: `parse binary: ${error instanceof Error ? error.message : String(error)}`,
+      },
+      { cause: error },
+    );
+  }
+}
+
 function requireShortNumbers(bytes: Uint8Array): void {
   for (let i = 0, digits = 0; i < bytes.length; i++) {
     digits = bytes[i]! >= ZERO && bytes[i]! <= NINE ? digits + 1 : 0;
@@ -111,15 +147,6 @@ function countFields(schema: DescMessage, bytes: Uint8Array, maxFields: number):
   return count;
 }
 
-/**
- * Describes which fields of a message type contain further values to count. The key is the field
- * number. The value is the descriptor of the nested message, or `"numbers"` for a packed list of
- * numbers.
- */
-type Nested = ReadonlyMap<number, DescMessage | "numbers">;
-
-const nestedOf = new WeakMap<DescMessage, Nested>();
-
 function nestedMessages(message: DescMessage): Nested {
   let nested = nestedOf.get(message);
   if (nested === undefined) {
@@ -138,12 +165,6 @@ function contentOf(field: DescField): DescMessage | "numbers" | undefined {
   if (field.message !== undefined) return field.message;
   return field.fieldKind === "list" && field.packed ? "numbers" : undefined;
 }
-
-const ZERO = 0x30;
-const NINE = 0x39;
-const COMMA = 0x2c;
-const BRACKET = 0x5b;
-const BRACE = 0x7b;
 
 /**
  * Estimates the number of JSON values by counting the characters `,`, `[` and `{`. This overcounts

@@ -10,8 +10,15 @@ import { PusherService } from "@hearth/proto/push/v1";
 import { implement } from "@hearth/rpc";
 import { ManualClock } from "@hearth/testing";
 
-import { countBody, countWork, MAX_WAIT_MS, RequestMemory, RESERVATION_MS } from "./request-memory.ts";
-import { READ_BYTES, UnreadRequests } from "./unread-requests.ts";
+import {
+  countBody,
+  countWork,
+  MAX_WAIT_MS,
+  READ_BYTES,
+  RequestMemory,
+  RESERVATION_MS,
+  UnreadRequests,
+} from "./request-memory.ts";
 import { startServer } from "../../test/support/start-server.ts";
 
 const MIB = 2 ** 20;

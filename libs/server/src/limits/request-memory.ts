@@ -3,8 +3,6 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import { type Clock, FairQueue, ResourcePool } from "@hearth/runtime";
 
-import { deferrableBodyBytes, READ_BYTES } from "./unread-requests.ts";
-
 /** The fraction of the memory limit that a single tenant may use. */
 const MAX_TENANT_FRACTION = 0.5;
 /**
@@ -26,6 +24,69 @@ const MAX_ESTIMATED_FRACTION = 1 / 8;
 /** However large the largest request is, the rest together may use this fraction of the limit. */
 const MIN_OTHERS_FRACTION = 1 / 8;
 
+/** Node reads this much from a socket at once, so a smaller body may have arrived already. */
+export const READ_BYTES = 64 * 1024;
+
+/**
+ * Limits the memory of HTTP/1.1 requests that are queued before their handler starts. Node would
+ * read four buffers ahead for each of them. Pausing the socket leaves at most two.
+ */
+export class UnreadRequests {
+  readonly #used: ResourcePool<IncomingMessage>;
+
+  /** @param maxBytes - the memory for all waiting requests, or 0 for no limit. */
+  constructor(maxBytes: number) {
+    this.#used = new ResourcePool({ capacity: maxBytes || Infinity });
+  }
+
+  /**
+   * Stops reading a request until {@link resume}. If too many are waiting, we close its
+   * connection, because even a rejection would have to wait in the queue.
+   */
+  pause(request: IncomingMessage): void {
+    if (deferrableBodyBytes(request) === 0) return;
+    if (this.#used.total >= this.#used.capacity) return void request.socket.destroy();
+    this.#used.set(request, 2 * READ_BYTES);
+    request.socket.pause();
+    request.once("close", () => this.#used.set(request, 0));
+  }
+
+  resume(request: IncomingMessage): void {
+    if (this.#used.usedBy(request) > 0) request.socket.resume();
+    this.#used.set(request, 0);
+  }
+}
+
+/** Starts a request under a lower limit, so that those with a reservation have room to finish. */
+function beginWithoutReservation(account: Account): void {
+  account.fraction = START_READ_FRACTION;
+  account.begin();
+}
+
+/** Returns the limits for a tenant that uses `tenantBytes` bytes. */
+function limitsFor(tenantBytes: number, maxBytes: number): { maxTenantBytes: number; maxTotalBytes: number } {
+  const isSmall = tenantBytes <= maxBytes * SMALL_TENANT_FRACTION;
+  return {
+    maxTenantBytes: maxBytes * MAX_TENANT_FRACTION,
+    maxTotalBytes: isSmall ? maxBytes : maxBytes * (1 - RESERVED_FRACTION),
+  };
+}
+
+function memoryLimitError(
+  bytes: Record<"tenantBytes" | "maxTenantBytes" | "all" | "maxTotalBytes", number>,
+): ResourceExhaustedError {
+  return new ResourceExhaustedError(
+    {
+      reason: "overloaded",
+      problem:
+        `too many large requests at once: tenant_bytes=${bytes.tenantBytes} tenant_limit_bytes=${bytes.maxTenantBytes} ` +
+        `all_bytes=${bytes.all} limit_bytes=${bytes.maxTotalBytes}`,
+      setting: "-server.max-request-memory",
+      remedy: "retry, or raise -server.max-request-memory",
+    },
+    { retryAfterMs: RETRY_AFTER_MS },
+  );
+}
 /** What a waiting request holds in the buffers of Node and of the kernel. */
 const SOCKET_BYTES = 3 * READ_BYTES;
 /** The fraction of the limit that the buffers of waiting requests may take. */
@@ -240,33 +301,9 @@ export function countWork(request: IncomingMessage, bytes: number): void {
   counters.get(request)?.(bytes, true);
 }
 
-/** Starts a request under a lower limit, so that those with a reservation have room to finish. */
-function beginWithoutReservation(account: Account): void {
-  account.fraction = START_READ_FRACTION;
-  account.begin();
-}
-
-/** Returns the limits for a tenant that uses `tenantBytes` bytes. */
-function limitsFor(tenantBytes: number, maxBytes: number): { maxTenantBytes: number; maxTotalBytes: number } {
-  const isSmall = tenantBytes <= maxBytes * SMALL_TENANT_FRACTION;
-  return {
-    maxTenantBytes: maxBytes * MAX_TENANT_FRACTION,
-    maxTotalBytes: isSmall ? maxBytes : maxBytes * (1 - RESERVED_FRACTION),
-  };
-}
-
-function memoryLimitError(
-  bytes: Record<"tenantBytes" | "maxTenantBytes" | "all" | "maxTotalBytes", number>,
-): ResourceExhaustedError {
-  return new ResourceExhaustedError(
-    {
-      reason: "overloaded",
-      problem:
-        `too many large requests at once: tenant_bytes=${bytes.tenantBytes} tenant_limit_bytes=${bytes.maxTenantBytes} ` +
-        `all_bytes=${bytes.all} limit_bytes=${bytes.maxTotalBytes}`,
-      setting: "-server.max-request-memory",
-      remedy: "retry, or raise -server.max-request-memory",
-    },
-    { retryAfterMs: RETRY_AFTER_MS },
-  );
+/** Returns the size of a body that can be left in its socket, or else 0. */
+function deferrableBodyBytes({ httpVersionMajor, headers }: IncomingMessage): number {
+  // An HTTP/2 connection delivers a body whether we read it or not. See `UnreadBodies`.
+  const sizeBytes = httpVersionMajor === 1 ? Number(headers["content-length"] ?? 0) : 0;
+  return sizeBytes > READ_BYTES ? sizeBytes : 0;
 }

@@ -1,3 +1,2 @@
 export { MaintenanceSocket } from "./maintenance-socket.ts";
-export { serverBehind, type RunningServer } from "./running-server.ts";
-export { isSocketOf, liveSockets } from "./server-sockets.ts";
+export { isSocketOf, liveSockets, type RunningServer, serverBehind } from "./server-sockets.ts";

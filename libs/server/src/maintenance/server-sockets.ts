@@ -8,6 +8,10 @@ import { lstat, mkdir, readdir, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 
+import { createClient } from "@connectrpc/connect";
+import { MaintenanceService, type DescribeServerResponse } from "@hearth/proto/hearth/maintenance/v1";
+import { undiciTransport, type ClosableTransport } from "@hearth/rpc";
+
 /**
  * We ignore `TMPDIR`, because the command may not share the server's environment. A container with
  * a read-only root may have no writable `/tmp`, but it has `/dev/shm`.
@@ -44,6 +48,32 @@ export async function liveSockets(uid: number | undefined): Promise<string[]> {
 /** Returns whether a socket belongs to a server of this bucket, without asking the server. */
 export function isSocketOf(bucket: string, path: string): boolean {
   return path.endsWith(suffixOf(bucket));
+}
+
+/** A server that runs on this machine, as the same user. */
+export interface RunningServer extends DescribeServerResponse {
+  /** Connects to the server, which passes calls on to its metastore. */
+  readonly connect: () => ClosableTransport;
+}
+
+const DESCRIBE_TIMEOUT_MS = 5_000;
+const CONNECTION = {
+  origin: "http://localhost",
+  maxConnections: 4,
+  connectTimeoutMs: DESCRIBE_TIMEOUT_MS,
+  defaultTimeoutMs: 60_000,
+  readMaxBytes: 100 * 2 ** 20,
+};
+
+/** Returns the server behind a socket, or undefined if it hangs or is just stopping. */
+export async function serverBehind(socketPath: string): Promise<RunningServer | undefined> {
+  const connect = (): ClosableTransport => undiciTransport({ ...CONNECTION, socketPath });
+  await using transport = connect();
+  const client = createClient(MaintenanceService, transport);
+  return await client.describeServer({}, { timeoutMs: DESCRIBE_TIMEOUT_MS }).then(
+    (description) => ({ ...description, connect }),
+    () => undefined,
+  );
 }
 
 function suffixOf(bucket: string): string {

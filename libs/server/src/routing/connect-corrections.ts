@@ -20,8 +20,7 @@ import { shorten } from "@hearth/errors";
 import { errorInfoOf, httpStatusOf, rejectionIn } from "@hearth/rpc";
 
 import { incomingRequestKey } from "../limits/bounded-requests.ts";
-import { connectFailure, libraryRejection } from "../observation/connect-failure.ts";
-import { noteFailure } from "../observation/observed-requests.ts";
+import { connectFailure, libraryRejection, noteFailure } from "../observation/observed-requests.ts";
 
 /**
  * The maximum length of an error message. We truncate longer messages because gRPC sends them in a

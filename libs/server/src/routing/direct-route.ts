@@ -19,12 +19,10 @@ import { deadline, systemClock } from "@hearth/runtime";
 
 import { incomingRequestKey } from "../limits/bounded-requests.ts";
 import { callerOf } from "../access/callers.ts";
-import { decodeMessage } from "../limits/decode-message.ts";
-import { dropOverlongTimeouts } from "../limits/overlong-timeouts.ts";
-import { countRequest, type RequestCounting, routeLabel } from "../observation/http-metrics.ts";
-import { checkBinaryDecodeCost } from "../limits/message-bounds.ts";
-import { connectFailure } from "../observation/connect-failure.ts";
-import { noteFailure } from "../observation/observed-requests.ts";
+import { checkBinaryDecodeCost, decodeMessage } from "../limits/message-bounds.ts";
+import { dropOverlongTimeouts } from "./normalize-request.ts";
+import { countRequest, type RequestCounting, routeLabel } from "../observation/instrumentation.ts";
+import { connectFailure, noteFailure } from "../observation/observed-requests.ts";
 import { readBody } from "../limits/read-body.ts";
 import { clientSignal } from "./client-signal.ts";
 import type { RpcRoutesOptions } from "./rpc-routes.ts";

@@ -1,12 +1,11 @@
 import { Code } from "@connectrpc/connect";
+import { DomainError, rejection, type Rejection, type RejectionFacts, shorten } from "@hearth/errors";
 import { httpStatusOf, isExpected, rejectionIn, retryAfterSeconds, toConnectError } from "@hearth/rpc";
 import { activeTraceId, type Logger } from "@hearth/telemetry";
-import { shorten, DomainError, rejection, type Rejection, type RejectionFacts } from "@hearth/errors";
-import { errorCodes, type FastifyReply, type FastifyRequest } from "fastify";
+import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
 
 import { callerOf } from "../access/callers.ts";
-import { plainErrorBody, type RequestFailure } from "../observation/connect-failure.ts";
-import { noteFailure } from "../observation/observed-requests.ts";
+import { noteFailure, plainErrorBody, type RequestFailure } from "../observation/observed-requests.ts";
 
 type PlainError = RequestFailure & { readonly status: number };
 
@@ -73,6 +72,79 @@ export function plainErrorHandler(
   };
 }
 
+const CODE_OF_STATUS: ReadonlyMap<number, Code> = new Map([
+  [401, Code.Unauthenticated],
+  [403, Code.PermissionDenied],
+  [404, Code.NotFound],
+  [408, Code.DeadlineExceeded],
+  [413, Code.ResourceExhausted],
+  [429, Code.ResourceExhausted],
+]);
+
+/**
+ * Records which HTTP methods each route accepts, so that we can distinguish a wrong method (405)
+ * from an unknown path (404).
+ */
+class RouteTable {
+  readonly #routes: { readonly segments: readonly string[]; readonly methods: readonly string[] }[] = [];
+
+  add(url: string, methods: string | readonly string[]): void {
+    this.#routes.push({ segments: url.split("/"), methods: [methods].flat() });
+  }
+
+  /**
+   * Returns the distinct HTTP methods of all routes that match `path`. The list is empty if the
+   * path is unknown.
+   */
+  methodsOf(path: string): string[] {
+    const segments = path.split("/");
+    const matching = this.#routes.filter((route) => matches(route.segments, segments));
+    return [...new Set(matching.flatMap((route) => route.methods))];
+  }
+}
+
+/**
+ * Installs the handler for requests that match no route. If the path exists but the method is
+ * wrong, the handler responds with 405 and an `Allow` header. Otherwise it responds with 404. Both
+ * responses are plain text.
+ */
+export function handleUnrouted(app: FastifyInstance): void {
+  const table = new RouteTable();
+  app.addHook("onRoute", (route) => table.add(route.url, route.method));
+  app.setNotFoundHandler((request, reply) => {
+    const methods = table.methodsOf(request.url.split("?", 1)[0]!);
+    return methods.length === 0
+      ? sendText(reply, 404, "404 page not found")
+      : methodNotAllowed(reply, methods);
+  });
+}
+
+/** Responds with status 405 and lists the allowed methods. */
+export function methodNotAllowed(reply: FastifyReply, allowed: readonly string[]): FastifyReply {
+  const methods = allowed.join(", ");
+  reply.header("Allow", methods);
+  const problem = `method ${reply.request.method} is not allowed for this path`;
+  return sendText(
+    reply,
+    405,
+    rejection({ reason: "invalid_request", problem, separator: ": ", remedy: `use ${methods}` }),
+  );
+}
+
+/**
+ * Sends a plain-text error response for a request that is rejected before it reaches a route or RPC
+ * handler.
+ */
+export function sendText(reply: FastifyReply, status: number, what: string | Rejection): FastifyReply {
+  const failure = typeof what === "string" ? { message: what } : { message: what.message, rejection: what };
+  noteFailure(reply.request.raw, { code: Code.InvalidArgument, ...failure });
+  return reply
+    .code(status)
+    .header("X-Content-Type-Options", "nosniff")
+    .type("text/plain; charset=utf-8")
+    .send(`${failure.message}\n`);
+}
+
 /**
  * Returns the response for an {@link HttpRejection}, or for a client error that Fastify raised, for
  * example because the body is too large or malformed. Returns undefined for any other error.
@@ -102,11 +174,12 @@ function explain(error: Error, { headers }: FastifyRequest): Rejection | undefin
   });
 }
 
-const CODE_OF_STATUS: ReadonlyMap<number, Code> = new Map([
-  [401, Code.Unauthenticated],
-  [403, Code.PermissionDenied],
-  [404, Code.NotFound],
-  [408, Code.DeadlineExceeded],
-  [413, Code.ResourceExhausted],
-  [429, Code.ResourceExhausted],
-]);
+/**
+ * Returns whether a path matches a route pattern. As in Fastify, `:name` matches any single
+ * segment, and a trailing `*` matches the rest of the path.
+ */
+function matches(pattern: readonly string[], segments: readonly string[]): boolean {
+  const open = pattern.at(-1) === "*";
+  if (open ? segments.length < pattern.length : segments.length !== pattern.length) return false;
+  return pattern.every((part, index) => part === segments[index] || part.startsWith(":") || part === "*");
+}

@@ -35,9 +35,9 @@ import { incomingRequestKey, withBoundedRequests } from "../limits/bounded-reque
 import { responseInterceptor } from "../limits/bounded-responses.ts";
 import { DEFAULT_MAX_FIELDS } from "../limits/message-bounds.ts";
 import { callerOf } from "../access/callers.ts";
-import { tenantInterceptor } from "../access/tenant-interceptor.ts";
+import { tenantInterceptor } from "../access/internal-calls.ts";
 import { abortOnFailedWrite, withConnectCorrections } from "./connect-corrections.ts";
-import { methodNotAllowed, sendText } from "./not-found.ts";
+import { methodNotAllowed, sendText } from "./plain-errors.ts";
 import { noteTrailer } from "../observation/observed-requests.ts";
 import { withResponseForm } from "./response-form.ts";
 

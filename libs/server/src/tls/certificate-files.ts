@@ -3,9 +3,9 @@ import type { TlsOptions } from "node:tls";
 import type { AuditLog } from "@hearth/auth";
 import { FailedPreconditionError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
+import { gauge, type MetricRegistry } from "@hearth/telemetry";
 
 import type { TlsSource } from "../connections/tls-acceptor.ts";
-import type { CertificateUse, TlsMetrics } from "./metrics.ts";
 import { chainExpiryUnixMs, type Pems, readTlsFiles, type TlsPaths } from "./pem-files.ts";
 
 export interface CertificateSettings extends TlsPaths {
@@ -91,5 +91,35 @@ export class CertificateFiles implements TlsSource {
     this.#current = { ...this.#current, ...pems };
     this.#deps.metrics.noteInUse(this.#settings.use, pems.cert);
     return true;
+  }
+}
+
+/** The ports for clients and operators, the port for calls between components, and Raft's port. */
+export type CertificateUse = "http" | "grpc" | "raft";
+
+export class TlsMetrics {
+  readonly #metrics;
+
+  constructor(registry: MetricRegistry) {
+    this.#metrics = registry.define({
+      expiry: gauge(
+        "tls_certificate_expiry_timestamp_seconds",
+        "When the certificate in use, or an intermediate one in its file, expires.",
+        ["certificate"],
+      ),
+      isGood: gauge(
+        "tls_last_reload_successful",
+        "1 if the certificate's files were valid when they were last read, otherwise 0.",
+        ["certificate"],
+      ),
+    });
+  }
+
+  noteInUse(certificate: CertificateUse, chain: Uint8Array): void {
+    this.#metrics.expiry.set({ certificate }, chainExpiryUnixMs(chain) / 1000);
+  }
+
+  noteReload(certificate: CertificateUse, isGood: boolean): void {
+    this.#metrics.isGood.set({ certificate }, Number(isGood));
   }
 }

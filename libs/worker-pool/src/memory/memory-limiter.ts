@@ -5,8 +5,7 @@
 import { MemoryLimitError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { RunningThread } from "../thread.ts";
-import type { MemoryPool } from "./memory-pool.ts";
-import { SMALL_TASK_BYTES, THRESHOLDS } from "./memory-need.ts";
+import { type MemoryPool, SMALL_TASK_BYTES, THRESHOLDS } from "./memory-pool.ts";
 import type { ProcessMemory } from "./process-memory.ts";
 
 /** A thread can fill about 25 MB of new memory in this time. */

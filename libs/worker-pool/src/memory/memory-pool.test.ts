@@ -2,8 +2,13 @@ import { CanceledError, InvalidArgumentError, isRetryable, MemoryLimitError } fr
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
-import { BACKGROUND_WAIT_MS, COLLECTION_WAIT_MS, MemoryPool, type Reservation } from "./memory-pool.ts";
-import type { TaskKind } from "./memory-need.ts";
+import {
+  BACKGROUND_WAIT_MS,
+  COLLECTION_WAIT_MS,
+  MemoryPool,
+  type Reservation,
+  type TaskKind,
+} from "./memory-pool.ts";
 
 const MIB = 2 ** 20;
 const never = new AbortController().signal;

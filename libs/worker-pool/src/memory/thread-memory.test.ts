@@ -2,7 +2,7 @@ import { GCProfiler } from "node:v8";
 import { MemoryLimitError } from "@hearth/errors";
 import { afterAll, expect, it } from "@jest/globals";
 
-import { noteGarbage } from "./thread-garbage.ts";
+import { noteGarbage } from "./process-memory.ts";
 import {
   askForMemory,
   collectBefore,

@@ -2,9 +2,14 @@ import { getHeapStatistics, type HeapInfo } from "node:v8";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 import { MemoryLimitError } from "@hearth/errors";
 
-import { SMALL_TASK_BYTES, THRESHOLDS } from "./memory-need.ts";
-import { type ProcessMemory, processMemory } from "./process-memory.ts";
-import { collectIfGrown, noteGarbage, threadBytes } from "./thread-garbage.ts";
+import { SMALL_TASK_BYTES, THRESHOLDS } from "./memory-pool.ts";
+import {
+  collectIfGrown,
+  noteGarbage,
+  type ProcessMemory,
+  processMemory,
+  threadBytes,
+} from "./process-memory.ts";
 
 /** The figures that a thread shares with the main thread. They are stored in KiB. */
 const WORDS = { size: 0, used: 1, lowest: 2, peak: 3, cache: 4, reserved: 5 } as const;

@@ -1,9 +1,14 @@
 import { setMaxListeners } from "node:events";
 import { TaskGroup, TimeSlicer } from "@hearth/runtime";
 
-import type { Discovery, Sink } from "../discovery/discovery.ts";
-import { dnsDiscovery, type DnsResolver } from "../discovery/dns.ts";
-import { candidatesOf, fileDiscovery } from "../discovery/files.ts";
+import {
+  candidatesOf,
+  type Discovery,
+  dnsDiscovery,
+  type DnsResolver,
+  fileDiscovery,
+  type Sink,
+} from "../discovery/discovery.ts";
 import { kubernetesDiscoveries } from "../discovery/kubernetes.ts";
 import { annotatedCandidates, podCandidates } from "../discovery/pod-candidates.ts";
 import type { Get } from "../http/http-get.ts";

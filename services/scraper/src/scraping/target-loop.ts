@@ -1,7 +1,23 @@
-import type { Transport } from "@connectrpc/connect";
-import { ResourceExhaustedError } from "@hearth/errors";
-import { labelValue } from "@hearth/labels";
-import { childController, type Clock, type Random, type TaskGroup } from "@hearth/runtime";
+import { createClient, type Transport } from "@connectrpc/connect";
+import {
+  DeadlineExceededError,
+  DomainError,
+  isRetryable,
+  problemOf,
+  rejectionOf,
+  ResourceExhaustedError,
+} from "@hearth/errors";
+import { fingerprint, labelValue } from "@hearth/labels";
+import { SCRAPE_ID_PREFIX } from "@hearth/profile";
+import { PusherService } from "@hearth/proto/push/v1";
+import {
+  childController,
+  type Clock,
+  type Random,
+  retry,
+  type RetryPolicy,
+  type TaskGroup,
+} from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import type { PreparedScrape, ScrapeTask, TimedBaseline } from "../delta/prepare-scrape.ts";
@@ -9,12 +25,11 @@ import { download, type Download } from "../http/download.ts";
 import type { Get } from "../http/http-get.ts";
 import type { JobConfig } from "../jobs/job-config.ts";
 import type { ScraperMetrics } from "../metrics.ts";
-import { messageOf, ScrapeError, type Problem } from "../problem.ts";
+import { messageOf, type Problem, ScrapeError } from "../problem.ts";
 import type { Target } from "../targets/target.ts";
-import type { BaselineMemory, Buffers, Reservation } from "./memory.ts";
-import { pushProfile } from "./push-profile.ts";
-import type { Replicas } from "./replicas.ts";
 import type { FairnessKey } from "./fair-shares.ts";
+import type { BaselineMemory, Buffers, Reservation } from "./memory.ts";
+import type { Replicas } from "./replicas.ts";
 import { nextIntervalStartMs, recordingSeconds } from "./schedule.ts";
 
 const MAX_CLOCK_REWIND_MS = 60_000;
@@ -133,7 +148,8 @@ export class TargetLoop {
         if (profile) await pushProfile(this.target, profile, this.#deps, memory.signal);
         this.#recordResult(scheduledMs, problem);
       } catch (error) {
-        if (error instanceof ScrapeError || !stop.aborted) this.#recordResult(scheduledMs, problemOf(error));
+        if (error instanceof ScrapeError || !stop.aborted)
+          this.#recordResult(scheduledMs, scrapeProblemOf(error));
       }
     });
     return prepared.promise;
@@ -222,10 +238,45 @@ function sizeOf(baseline: TimedBaseline | undefined): number {
   return baseline ? baseline.keys.byteLength + baseline.totals.byteLength : 0;
 }
 
-function problemOf(error: unknown): Problem {
+function scrapeProblemOf(error: unknown): Problem {
   if (error instanceof ScrapeError) return error.problem;
   const message = messageOf(error);
   return error instanceof ResourceExhaustedError
     ? { reason: "overloaded", message, remedy: "raise -scrape.worker-threads, or add scrapers" }
     : { reason: "internal", message, remedy: "check that the scraper has enough memory" };
+}
+
+/** The pauses add up to a minute on average, which outlasts the restart of a server. */
+const RETRIES: RetryPolicy = {
+  attempts: 12,
+  minBackoffMs: 500,
+  maxBackoffMs: 20_000,
+  isRetryable: (error) => isRetryable(error) || error instanceof DeadlineExceededError,
+};
+
+/**
+ * Pushes a scraped profile. Its ID tells the distributor that all profiles of this URL with the
+ * same labels and time are duplicates, whichever replica has scraped them.
+ *
+ * @throws {ScrapeError} if the distributor rejects the profile, or stays unavailable.
+ */
+async function pushProfile(
+  { url, labels }: Target,
+  rawProfile: Uint8Array,
+  deps: { readonly distributor: Transport; readonly clock: Clock; readonly random: Random },
+  signal: AbortSignal,
+): Promise<void> {
+  const ID = SCRAPE_ID_PREFIX + fingerprint([{ name: "url", value: url }]).toString(16);
+  const request = { series: [{ labels: [...labels], samples: [{ rawProfile, ID }] }] };
+  const pusher = createClient(PusherService, deps.distributor);
+  try {
+    await retry(() => pusher.push(request, { signal }), RETRIES, deps, signal);
+  } catch (cause) {
+    if (signal.aborted) throw signal.reason;
+    if (!(cause instanceof DomainError)) throw cause;
+    const rejection = rejectionOf(cause);
+    const message = `the profile was not stored: ${problemOf(rejection)}`;
+    const remedy = rejection.setting ? `${rejection.remedy} (${rejection.setting})` : rejection.remedy;
+    throw new ScrapeError({ reason: "not_stored", message, remedy }, { cause });
+  }
 }

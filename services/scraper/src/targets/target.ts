@@ -1,8 +1,7 @@
 import { shorten } from "@hearth/errors";
 import { labelSet, withLabels, type Labels } from "@hearth/labels";
 
-import type { JobConfig } from "../jobs/job-config.ts";
-import { valueKindOf, type ValueKind, type ProfileKind } from "../jobs/profile-kinds.ts";
+import { type JobConfig, type ProfileKind, type ValueKind, valueKindOf } from "../jobs/job-config.ts";
 import type { Problem } from "../problem.ts";
 
 /** A program as discovery has found it, before relabeling. */

@@ -2,8 +2,12 @@ import { setFlagsFromString, startCpuProfile } from "node:v8";
 import type { Clock } from "@hearth/runtime";
 import type { RunningThread, RunningThreads } from "@hearth/worker-pool";
 
-import { type CpuRecording, MAIN_THREAD, type ThreadCpuProfile } from "../recording.ts";
-import { collectThreadResponses } from "./thread-responses.ts";
+import {
+  collectThreadResponses,
+  type CpuRecording,
+  MAIN_THREAD,
+  type ThreadCpuProfile,
+} from "../recording.ts";
 
 export interface RecorderDeps {
   readonly clock: Clock;

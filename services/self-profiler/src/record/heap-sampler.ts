@@ -7,8 +7,13 @@ import { Session } from "node:inspector/promises";
 import type { Clock } from "@hearth/runtime";
 import type { RunningThreads } from "@hearth/worker-pool";
 
-import { type HeapKind, type HeapRecording, MAIN_THREAD, type ThreadProfile } from "../recording.ts";
-import { collectThreadResponses } from "./thread-responses.ts";
+import {
+  collectThreadResponses,
+  type HeapKind,
+  type HeapRecording,
+  MAIN_THREAD,
+  type ThreadProfile,
+} from "../recording.ts";
 
 /** The average number of allocated bytes between samples, as in Go. */
 const INTERVAL_BYTES = 512 * 1024;

@@ -96,9 +96,7 @@ export function deadLetterKey(block: BlockLocation): string {
   return `${DEAD_LETTERS_PREFIX}${shard}/${tenant}/${id}/meta.pb`;
 }
 
-/**
- * Returns the key that a dead letter is moved to if the metastore will not register its block.
- */
+/** Returns the key that a dead letter is moved to if the metastore will not register its block. */
 export function rejectedLetterKey({ shard, tenant, id }: LetterKey): string {
   return `${REJECTED_LETTERS_PREFIX}${shard}/${tenant}/${id}/meta.pb`;
 }

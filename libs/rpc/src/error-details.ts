@@ -13,9 +13,7 @@ const REASONS = new Map(REJECTION_REASONS.map((reason) => [reason.toUpperCase(),
 
 type Detail = ConnectError["details"][number];
 
-/**
- * Converts a rejection (why a request was rejected, and the remedy) to a `google.rpc.ErrorInfo`.
- */
+/** Converts the reason and remedy of a rejected request to a `google.rpc.ErrorInfo`. */
 export function errorInfoOf({ reason, setting, remedy, dependency }: Rejection): Detail {
   const metadata = {
     ...(setting !== "" && { setting }),

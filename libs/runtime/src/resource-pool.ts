@@ -6,9 +6,7 @@
 export class ResourcePool<Key = string> {
   /** The limit for all keys together. */
   readonly capacity: number;
-  /**
-   * The limit for one key, even if it is alone. It keeps capacity free for other keys.
-   */
+  /** The limit for one key, even if it is alone. It keeps capacity free for other keys. */
   readonly maxPerKey: number;
   readonly #used = new Map<Key, number>();
   #total = 0;
@@ -35,9 +33,7 @@ export class ResourcePool<Key = string> {
     return this.#total + amount <= this.capacity && this.usedBy(key) + amount <= this.maxPerKey;
   }
 
-  /**
-   * Returns the capacity, divided equally among `key` and all other keys that use some of it now.
-   */
+  /** Returns the capacity, divided equally among `key` and all keys that use some of it now. */
   fairShare(key: Key): number {
     return this.capacity / (this.#used.size + (this.#used.has(key) ? 0 : 1));
   }

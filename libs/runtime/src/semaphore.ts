@@ -1,8 +1,6 @@
 import { abortReason } from "./abort.ts";
 
-/**
- * Runs at most `capacity` functions at a time. Additional functions wait their turn in FIFO order.
- */
+/** Runs at most `capacity` functions at a time. Additional functions wait in FIFO order. */
 export class Semaphore {
   /**
    * The callbacks that wake the waiting callers, in order of arrival. Using a set makes it cheap to

@@ -45,9 +45,8 @@ export function encodeFailure(error: unknown): Failure {
  * the error code determines which class is used.
  */
 export function decodeFailure(failure: Failure): Error {
-  const { failureClass } = failure;
-  const error = rebuild(failure);
-  error.stack = failure.stack;
+  const { failureClass, stack } = failure;
+  const error = Object.assign(rebuild(failure), { stack });
   return failureClassOf(error) === failureClass ? error : Object.assign(error, { failureClass });
 }
 

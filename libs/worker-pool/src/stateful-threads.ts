@@ -43,6 +43,8 @@ export interface CallTarget {
   readonly need?: MemoryNeed | undefined;
 }
 
+type StartedThread<Request> = Pick<ThreadSetup<Request>, "encode"> & { readonly thread: Thread };
+
 /** This ends the retries if threads keep dying, as when they cannot start. */
 const MAX_ATTEMPTS = 4;
 /** Multiplies the time that a call may run without progress, if it delays no other tenant. */
@@ -61,7 +63,7 @@ const TIMEOUT_FACTOR = 4;
 export class StatefulThreads<Request, Output> implements AsyncDisposable {
   readonly #options: StatefulThreadsOptions<Request>;
   /** The running threads, by their index. */
-  readonly #threads = new Map<number, { thread: Thread; encode: ThreadSetup<Request>["encode"] }>();
+  readonly #threads = new Map<number, StartedThread<Request>>();
   readonly #retries = new KeyedSemaphore({ perKey: 1, total: 1 });
   /** The number of calls that run in the retry thread, or wait for it. */
   #retryCount = 0;
@@ -104,11 +106,8 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     await Promise.all(this.threadIndexes.map((threadIndex) => this.end(threadIndex)));
   }
 
-  async #attempt(
-    request: Request,
-    { threadIndex, fairnessKey, need }: CallTarget,
-    signal: AbortSignal,
-  ): Promise<unknown> {
+  async #attempt(request: Request, target: CallTarget, signal: AbortSignal): Promise<unknown> {
+    const { threadIndex, fairnessKey, need } = target;
     const { memory, messages } = this.#options;
     using reservation = memory && need && (await memory.reserve(need, fairnessKey, signal));
     const call = { fairnessKey, signal, reservation };
@@ -177,19 +176,16 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     return await thread.call(encode(request), call);
   }
 
-  #start(threadIndex: number): { thread: Thread; encode: ThreadSetup<Request>["encode"] } {
+  #start(threadIndex: number): StartedThread<Request> {
     const { role, entry, setUp, onThreadEnd } = this.#options;
     const { encode, ...data } = setUp(threadIndex);
     const onEnd = (): void => {
       this.#threads.delete(threadIndex);
       onThreadEnd?.(threadIndex);
     };
-    const started = {
-      thread: new Thread({ role, entry, ...data, timeoutFactor: TIMEOUT_FACTOR, onEnd }),
-      encode,
-    };
-    this.#threads.set(threadIndex, started);
-    return started;
+    const thread = new Thread({ role, entry, ...data, timeoutFactor: TIMEOUT_FACTOR, onEnd });
+    this.#threads.set(threadIndex, { thread, encode });
+    return { thread, encode };
   }
 }
 

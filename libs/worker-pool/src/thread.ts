@@ -194,11 +194,8 @@ export class Thread {
     // V8 aborts the whole process if a thread is terminated while it evaluates modules with a
     // top-level `await`, and so does Node during a call of zlib. A thread that has exited has the
     // ID -1.
-    for (
-      let ms = 0;
-      ms < MAX_LOAD_MS && !this.#progress.seal() && this.worker.threadId !== -1;
-      ms += LOAD_POLL_MS
-    )
+    const isUnsafe = (): boolean => !this.#progress.seal() && this.worker.threadId !== -1;
+    for (let ms = 0; ms < MAX_LOAD_MS && isUnsafe(); ms += LOAD_POLL_MS)
       await systemClock.sleep(LOAD_POLL_MS);
     await this.worker.terminate();
   }
@@ -232,11 +229,9 @@ export class Thread {
     // Without a cause, a pool has ended the thread for reasons of its own.
     const running = cause === undefined ? undefined : this.#progress.fairnessKey;
     if (running !== undefined) this.#lost.resolve({ cause, fairnessKey: running });
-    const wasShared = this.#calls.size > 1;
+    const loss = { wasShared: this.#calls.size > 1, exited: this.#exited };
     for (const { fairnessKey, reject } of this.#calls.values())
-      reject(
-        new ThreadLostError(cause, { wasRunning: fairnessKey === running, wasShared, exited: this.#exited }),
-      );
+      reject(new ThreadLostError(cause, { ...loss, wasRunning: fairnessKey === running }));
     this.#calls.clear();
   }
 

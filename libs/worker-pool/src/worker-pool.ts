@@ -48,8 +48,7 @@ type OutputOf<T> = T extends WorkerTask<infer _I, infer O> ? O : never;
  * `Tasks`, so that task names, inputs and outputs are type-checked:
  *
  *     import type * as tasks from "./build-worker.ts";
- *     new WorkerPool<typeof tasks>({ entry: new URL("./build-worker.ts", import.meta.url), … },
- *     threads);
+ *     new WorkerPool<typeof tasks>({ entry, maxQueued: 100 }, threads);
  *
  * Use a pool only for tasks that take at least a millisecond, and transfer large buffers instead of
  * copying them. The pool does not own its threads. Whoever created them must close all pools first,

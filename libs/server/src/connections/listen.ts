@@ -16,6 +16,7 @@ const LOOPBACK_IPV6 = "::1";
  * IPv6 support.
  */
 const WITHOUT_IPV6: ReadonlySet<string | undefined> = new Set(["EAFNOSUPPORT", "EADDRNOTAVAIL", "EINVAL"]);
+const BAD_ADDRESS: ReadonlySet<string | undefined> = new Set([...WITHOUT_IPV6, "EAI_AGAIN", "ENOTFOUND"]);
 
 /**
  * Listens on `host`. An empty host means all IPv6 and IPv4 addresses, with a fallback to IPv4 alone
@@ -64,33 +65,17 @@ export interface ListenPlace {
  * Turns a failure to listen into an error that tells the user which setting to change. Unrecognized
  * errors are returned unchanged.
  */
-export function listenProblem(error: unknown, { host, port, addressFlag, portFlag }: ListenPlace): unknown {
-  const { code } = error as NodeJS.ErrnoException;
-  switch (code) {
-    case "EADDRINUSE":
-      return problem(
-        `port ${port} is already in use by another process or by another listener of this one: choose another with ${portFlag}`,
-        error,
-      );
-    case "EACCES":
-      return problem(
-        `permission denied to listen on port ${port}: choose a port above 1023 with ${portFlag}`,
-        error,
-      );
-    case "EADDRNOTAVAIL":
-    case "EAFNOSUPPORT":
-    case "EAI_AGAIN":
-    case "EINVAL":
-    case "ENOTFOUND":
-      return problem(
-        `${addressFlag} must be an address of this machine without a port, or empty for all addresses: got ${JSON.stringify(host)}; the port is set with ${portFlag}`,
-        error,
-      );
-    default:
-      return error;
-  }
+export function listenProblem(error: unknown, place: ListenPlace): unknown {
+  const message = listenAdvice((error as NodeJS.ErrnoException).code, place);
+  return message === undefined ? error : new FailedPreconditionError(message, { cause: error });
 }
 
-function problem(message: string, cause: unknown): FailedPreconditionError {
-  return new FailedPreconditionError(message, { cause });
+function listenAdvice(code: string | undefined, place: ListenPlace): string | undefined {
+  const { host, port, addressFlag, portFlag } = place;
+  if (code === "EADDRINUSE")
+    return `port ${port} is already in use by another process or by another listener of this one: choose another with ${portFlag}`;
+  if (code === "EACCES")
+    return `permission denied to listen on port ${port}: choose a port above 1023 with ${portFlag}`;
+  if (!BAD_ADDRESS.has(code)) return undefined;
+  return `${addressFlag} must be an address of this machine without a port, or empty for all addresses: got ${JSON.stringify(host)}; the port is set with ${portFlag}`;
 }

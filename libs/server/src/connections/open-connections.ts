@@ -9,7 +9,7 @@
  * close) something that is already open.
  */
 import type { RequestMetrics } from "@hearth/rpc";
-import { type Clock, ResourcePool } from "@hearth/runtime";
+import { type Clock, ResourcePool, TokenBucket } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import { NEW_CONNECTIONS, UNAUTHENTICATED, UNAUTHENTICATED_KEYS } from "../access/callers.ts";
@@ -234,7 +234,7 @@ export class OpenConnections {
   }
 }
 
-const LOG_INTERVAL_MS = 60_000;
+const LOG_BUDGET = { ratePerSecond: 1 / 60, burst: 1 };
 /**
  * The fraction of the process's open file limit that connections may use. The rest is reserved for
  * data files.
@@ -255,15 +255,13 @@ export function limitConnections(
   deps: { readonly clock: Clock; readonly logger: Logger; readonly metrics: RequestMetrics },
 ): OpenConnections {
   const capacity = { maxConnections: limitByOpenFiles(maxConnections), maxConnectionBytes };
-  let nextLogMs = -Infinity;
+  const logBudget = new TokenBucket(LOG_BUDGET, deps.clock);
   return new OpenConnections(capacity, ({ fairnessKey, limit }) => {
     deps.metrics.connectionsCut.inc({
       limit,
       authenticated: String(!UNAUTHENTICATED_KEYS.includes(fairnessKey)),
     });
-    const nowMs = deps.clock.monotonicMs();
-    if (nowMs < nextLogMs) return;
-    nextLogMs = nowMs + LOG_INTERVAL_MS;
+    if (!logBudget.tryTake()) return;
     deps.logger.warn(
       `too many connections, closing some; find the client that leaves connections or requests open, or ${REMEDIES[limit]}`,
       { fairnessKey, ...capacity },

@@ -5,10 +5,7 @@ import { FairQueue, yieldToEventLoop } from "@hearth/runtime";
 
 import { type RequestMemory, UnreadRequests } from "./request-memory.ts";
 
-/**
- * Calls `begin` once the request may start. `tenant` is who it counts against (see
- * `fairnessKeyOf`).
- */
+/** Calls `begin` once the request may start. `tenant` is its fairness key (see `fairnessKeyOf`). */
 type Admit = (request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void) => void;
 
 /**

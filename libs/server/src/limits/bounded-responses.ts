@@ -7,7 +7,7 @@ import { constants, type Http2ServerResponse } from "node:http2";
 
 import type { Interceptor } from "@connectrpc/connect";
 import { type RequestMetrics, responseFormKey } from "@hearth/rpc";
-import { type Clock, ResourcePool, type ResponseLimit } from "@hearth/runtime";
+import { type Clock, ResourcePool, type ResponseLimit, TokenBucket } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { FastifyInstance } from "fastify";
 
@@ -48,7 +48,7 @@ export function countPlainResponses(app: FastifyInstance): void {
   });
 }
 
-const LOG_INTERVAL_MS = 60_000;
+const LOG_BUDGET = { ratePerSecond: 1 / 60, burst: 1 };
 /** Smaller responses are not counted. They take less memory than their connection or stream. */
 const MIN_COUNTED_BYTES = 1024;
 
@@ -142,11 +142,10 @@ export function reportEvictedResponses(deps: {
   readonly logger: Logger;
   readonly metrics: RequestMetrics;
 }): () => void {
-  let nextLogMs = -Infinity;
+  const logBudget = new TokenBucket(LOG_BUDGET, deps.clock);
   return () => {
     deps.metrics.responsesCut.inc();
-    if (deps.clock.monotonicMs() < nextLogMs) return;
-    nextLogMs = deps.clock.monotonicMs() + LOG_INTERVAL_MS;
+    if (!logBudget.tryTake()) return;
     deps.logger.warn(
       "too many responses are waiting for their clients, cutting off the oldest; find the client that reads slowly, " +
         "or raise -server.max-response-memory",

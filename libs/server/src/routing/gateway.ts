@@ -19,9 +19,7 @@ import { admitCalls } from "../access/operator-access.ts";
 import { type CallBounds, mountRpcs, routerOptions, type RpcDeps, rpcOptions } from "./rpc-routes.ts";
 
 export interface GatewayDeps extends Omit<RpcDeps, "admit"> {
-  /**
-   * The public services to offer. Never pass an operator service, since nothing restricts it here.
-   */
+  /** The public services to offer. Never pass an operator service, as nothing restricts it here. */
   readonly services: readonly ServiceRegistration[];
   readonly callers: CallerSettings;
 }

@@ -48,9 +48,7 @@ export interface MemoryPoolSettings {
   readonly limitBytes: number;
   /** The most that a task could get if the process did nothing else. */
   readonly maxTaskBytes: number;
-  /**
-   * The memory that is kept for a workload. Tasks that fit into it never wait for other workloads.
-   */
+  /** The memory guaranteed to a workload. Tasks that fit into it never wait for other work. */
   readonly shares: ReadonlyMap<Workload, number>;
 }
 
@@ -107,10 +105,8 @@ export class MemoryPool {
 
   /** All reservations, and the shares that their workloads are not using. */
   get promisedBytes(): number {
-    return [...this.#settings.shares.keys()].reduce(
-      (sum, workload) => sum + this.#unusedShare(workload),
-      this.#reserved.total,
-    );
+    const workloads = [...this.#settings.shares.keys()];
+    return workloads.reduce((sum, workload) => sum + this.#unusedShare(workload), this.#reserved.total);
   }
 
   get waitingCount(): number {
@@ -197,10 +193,8 @@ export class MemoryPool {
    */
   #serveFromShare(queue: Queue): boolean {
     const { workload, waiters, virtualTimes } = queue;
-    const waiter = nextWaiter(
-      [...waiters].filter(({ need }) => need.bytes <= this.#unusedShare(workload)),
-      virtualTimes,
-    );
+    const fitting = [...waiters].filter(({ need }) => need.bytes <= this.#unusedShare(workload));
+    const waiter = nextWaiter(fitting, virtualTimes);
     if (!waiter) return false;
     waiter.resolve(this.#open(workload, waiter.need.bytes, waiter));
     this.#remove(queue, waiter);

@@ -15,6 +15,8 @@ import {
 const WORDS = { size: 0, used: 1, lowest: 2, peak: 3, cache: 4, reserved: 5 } as const;
 const LIMIT_KEY = "hearth.memory-limit";
 
+type MemoryUsage = Pick<ProcessMemory, "usedBytes">;
+
 /** Sent to each new thread. `promisedKib[0]`, in shared memory, is what is reserved but unused. */
 interface SharedLimit {
   readonly limitBytes: number;
@@ -104,7 +106,7 @@ export function shareMemoryLimit(limitBytes: number): (promisedBytes: number) =>
  *   not even `MemoryLimiter` can interrupt native code such as a decompression.
  * @throws {MemoryLimitError} if the task has to stop.
  */
-export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedBytes"> = processMemory): void {
+export function askForMemory(nextBytes = 0, memory: MemoryUsage = processMemory): void {
   const limit = getEnvironmentData(LIMIT_KEY) as SharedLimit | undefined;
   if (!limit || mayContinue(nextBytes, limit, memory)) return;
   collectIfGrown();
@@ -116,20 +118,13 @@ export function askForMemory(nextBytes = 0, memory: Pick<ProcessMemory, "usedByt
  * Collects this thread's garbage if a step that takes `nextBytes` would leave the process short of
  * memory. `MemoryLimiter` would ask for that too, but its message is only handled after the step.
  */
-export function collectBefore(
-  nextBytes: number,
-  memory: Pick<ProcessMemory, "usedBytes"> = processMemory,
-): void {
+export function collectBefore(nextBytes: number, memory: MemoryUsage = processMemory): void {
   const limit = getEnvironmentData(LIMIT_KEY) as SharedLimit | undefined;
   if (!limit || nextBytes <= SMALL_TASK_BYTES) return;
   if (memory.usedBytes() + nextBytes >= limit.limitBytes * THRESHOLDS.collect) collectIfGrown();
 }
 
-function mayContinue(
-  nextBytes: number,
-  limit: SharedLimit,
-  memory: Pick<ProcessMemory, "usedBytes">,
-): boolean {
+function mayContinue(nextBytes: number, limit: SharedLimit, memory: MemoryUsage): boolean {
   const leftBytes = Math.max(SMALL_TASK_BYTES, own.get("reserved")) - measureOwnMemory().growthBytes;
   if (nextBytes <= Math.min(leftBytes, SMALL_TASK_BYTES)) return true;
   const promisedToOthers =

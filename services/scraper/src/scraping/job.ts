@@ -178,10 +178,7 @@ export class Job implements AsyncDisposable {
     return true;
   }
 
-  /**
-   * At capacity, a target displaces the newest one of a tenant, job or namespace that
-   * has more targets.
-   */
+  /** At capacity, a target displaces the newest one of a larger tenant, job or namespace. */
   #start(target: Target, fairnessKey: FairnessKey): RunningTarget | undefined {
     const { targetShares } = this.#deps;
     if (!targetShares.fits(1)) {

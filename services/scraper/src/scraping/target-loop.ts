@@ -128,9 +128,7 @@ export class TargetLoop {
     return scheduledMs > clock.nowMs() + job.intervalMs + MAX_CLOCK_REWIND_MS;
   }
 
-  /**
-   * Returns the start of the first interval that is at most half over, and can still be scraped.
-   */
+  /** Returns when the first interval starts that can still be scraped: one at most half over. */
   #currentIntervalStartMs(): number {
     const { clock, job } = this.#deps;
     return nextIntervalStartMs(this.target.address, job.intervalMs, clock.nowMs() - job.intervalMs / 2 - 1);

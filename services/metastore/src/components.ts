@@ -179,8 +179,9 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
   const broker = new JobBroker({ ...shared, proposer, ownership, hasBlocks, deletionKeepMs }, plan);
   const segmentReads = new SegmentReads(clock, () => {
     const id = leader();
-    if (isLeader()) broker.expediteSegments();
-    else if (id !== undefined) node.tasks.spawn("expedite segments", (stop) => expediteAt(node, id, stop));
+    if (isLeader()) broker.compactEarly();
+    else if (id !== undefined)
+      node.tasks.spawn("request early compaction", (stop) => requestEarlyCompaction(node, id, stop));
   });
   const { cleanupGraceMs: graceMs } = settings;
   const {
@@ -216,9 +217,9 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       reader,
       proposer,
       settings: { plan, graceMs, retentionMsOf, retentionBytesOf, downsamplingAgesMsOf },
-      expediteSegments() {
+      compactEarly() {
         expectLeader();
-        broker.expediteSegments();
+        broker.compactEarly();
       },
     }),
     metadataQueryService({
@@ -260,15 +261,15 @@ async function askTime(node: OpenNode, peer: string, signal: AbortSignal): Promi
   return Number(unixMs);
 }
 
-async function expediteAt(node: OpenNode, leader: string, signal: AbortSignal): Promise<void> {
+async function requestEarlyCompaction(node: OpenNode, leader: string, signal: AbortSignal): Promise<void> {
   try {
     await using transport = node.connectPeer(nameOf(leader));
-    await createClient(CompactionAdminService, transport).expediteSegments(
+    await createClient(CompactionAdminService, transport).compactEarly(
       {},
       { signal, timeoutMs: ASK_LEADER_MS },
     );
   } catch (error) {
     // The leader may have changed. A later query will try again.
-    node.logger.debug("could not ask the leader to expedite segments", { error });
+    node.logger.debug("could not ask the leader to compact segments early", { error });
   }
 }

@@ -72,7 +72,7 @@ export class Scraper implements AsyncDisposable {
   /** Implements `hearth.scraper.v1.ScraperService`, for the internal port. */
   get service(): ServiceRegistration {
     return implement(ScraperRpc, {
-      greet: ({ caller }) => ({ callee: this.#replicas.hear(caller) }),
+      heartbeat: ({ caller }) => ({ callee: this.#replicas.receiveHeartbeat(caller) }),
       listOwnTargets: ({ tenant }) => {
         const jobs = this.#jobs.filter(({ config }) => config.tenant === tenant);
         const problems = this.#reloadFailure !== undefined && jobs.length > 0 ? [INVALID_FILE] : [];
@@ -89,7 +89,7 @@ export class Scraper implements AsyncDisposable {
         if (await this.#reload()) await this.#applyJobs(stop);
       }
     });
-    if (this.#deps.peers) this.#tasks.spawn("greetings", (stop) => this.#replicas.greetUntil(stop));
+    if (this.#deps.peers) this.#tasks.spawn("heartbeats", (stop) => this.#replicas.sendHeartbeatsUntil(stop));
   }
 
   /**
@@ -101,7 +101,7 @@ export class Scraper implements AsyncDisposable {
     await this.#tasks.stop();
     await Promise.all(this.#jobs.splice(0).map((job) => job[Symbol.asyncDispose]()));
     this.#replicas.jobs = [];
-    await this.#replicas.greet();
+    await this.#replicas.sendHeartbeats();
     const endMs = clock.monotonicMs() + DRAIN_MS;
     while (buffers.usedBytes > 0 && clock.monotonicMs() < endMs) await clock.sleep(DRAIN_POLL_MS);
     if (buffers.usedBytes > 0)
@@ -119,7 +119,7 @@ export class Scraper implements AsyncDisposable {
     await Promise.all(outdated.map((job) => job[Symbol.asyncDispose]()));
     // Announce our jobs first, so that the peers release our share of targets before we begin.
     this.#replicas.jobs = configs.map(({ name }) => name);
-    await this.#replicas.greet(stop);
+    await this.#replicas.sendHeartbeats(stop);
     for (const config of configs) {
       if (this.#jobs.some((job) => job.config.name === config.name)) continue;
       const distributor = this.#deps.publicApi(Caller.forTenants([config.tenant]));

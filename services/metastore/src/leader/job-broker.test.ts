@@ -114,22 +114,27 @@ describe("a poll for jobs", () => {
   });
 
   it.each([
-    { name: "lets segments wait if nobody reads them", expeditedAtMs: [], atMs: 59_000, want: 0 },
+    { name: "lets segments wait if nobody reads them", requestedAtMs: [], atMs: 59_000, want: 0 },
     {
-      name: "lets expedited segments wait for a quarter of the time",
-      expeditedAtMs: [0],
+      name: "lets segments wait for a quarter of the time on request",
+      requestedAtMs: [0],
       atMs: 14_000,
       want: 0,
     },
-    { name: "merges expedited segments after that", expeditedAtMs: [0], atMs: 15_000, want: 1 },
-    { name: "stops expediting after half a minute", expeditedAtMs: [0], atMs: 30_000, want: 0 },
-    { name: "keeps expediting while queries ask for it", expeditedAtMs: [0, 20_000], atMs: 40_000, want: 1 },
-  ])("$name", async ({ expeditedAtMs, atMs, want }) => {
+    { name: "merges them early after that", requestedAtMs: [0], atMs: 15_000, want: 1 },
+    { name: "stops compacting early after half a minute", requestedAtMs: [0], atMs: 30_000, want: 0 },
+    {
+      name: "keeps compacting early while queries ask for it",
+      requestedAtMs: [0, 20_000],
+      atMs: 40_000,
+      want: 1,
+    },
+  ])("$name", async ({ requestedAtMs, atMs, want }) => {
     const fixture = new Fixture();
     fixture.register(30);
-    for (const offsetMs of expeditedAtMs) {
+    for (const offsetMs of requestedAtMs) {
       fixture.nowMs = START_MS + offsetMs;
-      fixture.broker.expediteSegments();
+      fixture.broker.compactEarly();
     }
     fixture.nowMs = START_MS + atMs;
     expect((await fixture.poll()).compactions).toHaveLength(want);

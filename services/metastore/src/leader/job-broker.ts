@@ -42,17 +42,17 @@ export interface JobBrokerDeps {
 
 const NOTHING: PollResult = { assigned: [], revoked: [], rejections: [] };
 const MAX_SILENCE_MS = 60_000;
-const EXPEDITE_MS = 30_000;
-/** The fraction of their usual age limit for which expedited segments wait. */
-const EXPEDITED_AGE_SHARE = 1 / 4;
+const EARLY_COMPACTION_MS = 30_000;
+/** The fraction of their usual age limit for which segments wait during early compaction. */
+const EARLY_AGE_SHARE = 1 / 4;
 
 /** Handles polls from compaction workers: it plans, records the decisions, and responds. */
 export class JobBroker {
   readonly #deps: JobBrokerDeps;
   readonly #usualSettings: CompactionSettings;
-  readonly #expeditedSettings: CompactionSettings;
-  /** The monotonic time until which segments are expedited. */
-  #expediteEndsMs = -Infinity;
+  readonly #earlySettings: CompactionSettings;
+  /** The monotonic time until which segments are compacted early. */
+  #earlyUntilMs = -Infinity;
   /** Serializes assignments, because two plans from the same state would choose the same jobs. */
   readonly #assigning = new Semaphore(1);
 
@@ -60,17 +60,17 @@ export class JobBroker {
     this.#deps = deps;
     this.#usualSettings = settings;
     const levels = settings.levels.map((level, position) =>
-      position === 0 ? { ...level, maxAgeMs: Math.ceil(level.maxAgeMs * EXPEDITED_AGE_SHARE) } : level,
+      position === 0 ? { ...level, maxAgeMs: Math.ceil(level.maxAgeMs * EARLY_AGE_SHARE) } : level,
     );
-    this.#expeditedSettings = { ...settings, levels };
+    this.#earlySettings = { ...settings, levels };
   }
 
   /**
-   * Merges segments sooner, in smaller jobs, for {@link EXPEDITE_MS}. Large merges are cheapest,
-   * but only as long as no query has to read the waiting segments one by one.
+   * Merges segments sooner, in smaller jobs, for {@link EARLY_COMPACTION_MS}. Large merges are
+   * cheapest, but only as long as no query has to read the waiting segments one by one.
    */
-  expediteSegments(): void {
-    this.#expediteEndsMs = this.#deps.clock.monotonicMs() + EXPEDITE_MS;
+  compactEarly(): void {
+    this.#earlyUntilMs = this.#deps.clock.monotonicMs() + EARLY_COMPACTION_MS;
   }
 
   /**
@@ -99,8 +99,8 @@ export class JobBroker {
   }
 
   get #settings(): CompactionSettings {
-    const isExpedited = this.#deps.clock.monotonicMs() < this.#expediteEndsMs;
-    return isExpedited ? this.#expeditedSettings : this.#usualSettings;
+    const isEarly = this.#deps.clock.monotonicMs() < this.#earlyUntilMs;
+    return isEarly ? this.#earlySettings : this.#usualSettings;
   }
 
   /** A follower is never paused, since it must refer the worker to the leader. */

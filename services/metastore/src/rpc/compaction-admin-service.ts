@@ -2,7 +2,7 @@ import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
 import {
   CompactionAdminService,
-  ExpediteSegmentsResponseSchema,
+  CompactEarlyResponseSchema,
   GetCompactionReportResponseSchema,
   type JobStatusSchema,
   type LevelReportSchema,
@@ -32,7 +32,7 @@ export interface CompactionAdminDeps {
   readonly proposer: CommandProposer;
   readonly settings: ReportSettings;
   /** Merges segments sooner for a short time, or throws a `NotLeaderError`. */
-  readonly expediteSegments: () => void;
+  readonly compactEarly: () => void;
 }
 
 /** The maximum number of block IDs per request. */
@@ -50,9 +50,9 @@ export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegist
       create(ReleaseBlocksResponseSchema, {
         releasedCount: await releaseBlocks(deps, request, context.signal),
       }),
-    expediteSegments() {
-      deps.expediteSegments();
-      return create(ExpediteSegmentsResponseSchema);
+    compactEarly() {
+      deps.compactEarly();
+      return create(CompactEarlyResponseSchema);
     },
   });
 }

@@ -12,12 +12,12 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/scraper/v1/scraper.proto.
  */
 export const file_hearth_scraper_v1_scraper: GenFile = /*@__PURE__*/
-  fileDesc("Ch9oZWFydGgvc2NyYXBlci92MS9zY3JhcGVyLnByb3RvEhFoZWFydGguc2NyYXBlci52MSI6CgxHcmVldFJlcXVlc3QSKgoGY2FsbGVyGAEgASgLMhouaGVhcnRoLnNjcmFwZXIudjEuUmVwbGljYSI7Cg1HcmVldFJlc3BvbnNlEioKBmNhbGxlZRgBIAEoCzIaLmhlYXJ0aC5zY3JhcGVyLnYxLlJlcGxpY2EiIwoHUmVwbGljYRIKCgJpZBgBIAEoCRIMCgRqb2JzGAIgAygJIicKFUxpc3RPd25UYXJnZXRzUmVxdWVzdBIOCgZ0ZW5hbnQYASABKAkiYAoWTGlzdE93blRhcmdldHNSZXNwb25zZRISCgpyZXBsaWNhX2lkGAEgASgJEjIKBGxpc3QYAiABKAsyJC5oZWFydGgudjEuTGlzdFNjcmFwZVRhcmdldHNSZXNwb25zZTLKAQoOU2NyYXBlclNlcnZpY2USTAoFR3JlZXQSHy5oZWFydGguc2NyYXBlci52MS5HcmVldFJlcXVlc3QaIC5oZWFydGguc2NyYXBlci52MS5HcmVldFJlc3BvbnNlIgASagoOTGlzdE93blRhcmdldHMSKC5oZWFydGguc2NyYXBlci52MS5MaXN0T3duVGFyZ2V0c1JlcXVlc3QaKS5oZWFydGguc2NyYXBlci52MS5MaXN0T3duVGFyZ2V0c1Jlc3BvbnNlIgOQAgFiBnByb3RvMw", [file_hearth_v1_scrape]);
+  fileDesc("Ch9oZWFydGgvc2NyYXBlci92MS9zY3JhcGVyLnByb3RvEhFoZWFydGguc2NyYXBlci52MSI+ChBIZWFydGJlYXRSZXF1ZXN0EioKBmNhbGxlchgBIAEoCzIaLmhlYXJ0aC5zY3JhcGVyLnYxLlJlcGxpY2EiPwoRSGVhcnRiZWF0UmVzcG9uc2USKgoGY2FsbGVlGAEgASgLMhouaGVhcnRoLnNjcmFwZXIudjEuUmVwbGljYSIjCgdSZXBsaWNhEgoKAmlkGAEgASgJEgwKBGpvYnMYAiADKAkiJwoVTGlzdE93blRhcmdldHNSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCSJgChZMaXN0T3duVGFyZ2V0c1Jlc3BvbnNlEhIKCnJlcGxpY2FfaWQYASABKAkSMgoEbGlzdBgCIAEoCzIkLmhlYXJ0aC52MS5MaXN0U2NyYXBlVGFyZ2V0c1Jlc3BvbnNlMtYBCg5TY3JhcGVyU2VydmljZRJYCglIZWFydGJlYXQSIy5oZWFydGguc2NyYXBlci52MS5IZWFydGJlYXRSZXF1ZXN0GiQuaGVhcnRoLnNjcmFwZXIudjEuSGVhcnRiZWF0UmVzcG9uc2UiABJqCg5MaXN0T3duVGFyZ2V0cxIoLmhlYXJ0aC5zY3JhcGVyLnYxLkxpc3RPd25UYXJnZXRzUmVxdWVzdBopLmhlYXJ0aC5zY3JhcGVyLnYxLkxpc3RPd25UYXJnZXRzUmVzcG9uc2UiA5ACAWIGcHJvdG8z", [file_hearth_v1_scrape]);
 
 /**
- * @generated from message hearth.scraper.v1.GreetRequest
+ * @generated from message hearth.scraper.v1.HeartbeatRequest
  */
-export type GreetRequest = Message<"hearth.scraper.v1.GreetRequest"> & {
+export type HeartbeatRequest = Message<"hearth.scraper.v1.HeartbeatRequest"> & {
   /**
    * @generated from field: hearth.scraper.v1.Replica caller = 1;
    */
@@ -25,16 +25,16 @@ export type GreetRequest = Message<"hearth.scraper.v1.GreetRequest"> & {
 };
 
 /**
- * Describes the message hearth.scraper.v1.GreetRequest.
- * Use `create(GreetRequestSchema)` to create a new message.
+ * Describes the message hearth.scraper.v1.HeartbeatRequest.
+ * Use `create(HeartbeatRequestSchema)` to create a new message.
  */
-export const GreetRequestSchema: GenMessage<GreetRequest> = /*@__PURE__*/
+export const HeartbeatRequestSchema: GenMessage<HeartbeatRequest> = /*@__PURE__*/
   messageDesc(file_hearth_scraper_v1_scraper, 0);
 
 /**
- * @generated from message hearth.scraper.v1.GreetResponse
+ * @generated from message hearth.scraper.v1.HeartbeatResponse
  */
-export type GreetResponse = Message<"hearth.scraper.v1.GreetResponse"> & {
+export type HeartbeatResponse = Message<"hearth.scraper.v1.HeartbeatResponse"> & {
   /**
    * @generated from field: hearth.scraper.v1.Replica callee = 1;
    */
@@ -42,10 +42,10 @@ export type GreetResponse = Message<"hearth.scraper.v1.GreetResponse"> & {
 };
 
 /**
- * Describes the message hearth.scraper.v1.GreetResponse.
- * Use `create(GreetResponseSchema)` to create a new message.
+ * Describes the message hearth.scraper.v1.HeartbeatResponse.
+ * Use `create(HeartbeatResponseSchema)` to create a new message.
  */
-export const GreetResponseSchema: GenMessage<GreetResponse> = /*@__PURE__*/
+export const HeartbeatResponseSchema: GenMessage<HeartbeatResponse> = /*@__PURE__*/
   messageDesc(file_hearth_scraper_v1_scraper, 1);
 
 /**
@@ -120,14 +120,14 @@ export const ListOwnTargetsResponseSchema: GenMessage<ListOwnTargetsResponse> = 
  */
 export const ScraperService: GenService<{
   /**
-   * Scrapers greet each other regularly, in order to divide the targets among them.
+   * Scrapers exchange heartbeats, in order to divide the targets among them.
    *
-   * @generated from rpc hearth.scraper.v1.ScraperService.Greet
+   * @generated from rpc hearth.scraper.v1.ScraperService.Heartbeat
    */
-  greet: {
+  heartbeat: {
     methodKind: "unary";
-    input: typeof GreetRequestSchema;
-    output: typeof GreetResponseSchema;
+    input: typeof HeartbeatRequestSchema;
+    output: typeof HeartbeatResponseSchema;
   },
   /**
    * Lists the targets of a tenant that this scraper is responsible for.

@@ -6,7 +6,7 @@ import { systemClock } from "@hearth/runtime";
 
 import { decodeFailure, encodeFailure } from "./failure.ts";
 import type { Reservation } from "./memory/memory-pool.ts";
-import { MemoryMeter } from "./memory/thread-memory.ts";
+import { MemoryMeter, type ThreadMemory } from "./memory/thread-memory.ts";
 import { Progress } from "./progress.ts";
 import type { FromThread, ToThread } from "./serve-calls.ts";
 
@@ -259,16 +259,6 @@ export interface ThreadLoss {
   readonly cause: unknown;
   /** The fairness key (usually a tenant) of the work that began last, or an empty string. */
   readonly fairnessKey: string;
-}
-
-/** A thread's memory at its latest measurement. All of it is 0 once the thread has been ended. */
-export interface ThreadMemory {
-  readonly isBusy: boolean;
-  readonly sizeBytes: number;
-  /** Its running tasks have reserved this much, and have taken `growthBytes` so far. */
-  readonly reservedBytes: number;
-  readonly growthBytes: number;
-  readonly cacheBytes: number;
 }
 
 /** The watchdog, which ends stuck threads, judges a thread's current work by these figures. */

@@ -50,7 +50,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   // Both files remember only build IDs, until a query ends or a file has been indexed.
   debugInfo: ["/debuginfo.v1alpha1.DebuginfoService", "indexer.ts", "leaf-namer.ts"],
   audit: ["/hearth.deletion.v1.ProfileDeletionService"],
-  scrapeTargets: ["/hearth.v1.ScrapeService", "job.ts", "shares.ts"],
+  scrapeTargets: ["/hearth.v1.ScrapeService", "job.ts", "fair-shares.ts"],
   counters: [
     "active-items.ts",
     "binary-queue.ts",

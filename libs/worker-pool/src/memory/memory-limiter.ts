@@ -2,11 +2,11 @@
  * Tasks reserve their predicted memory, but predictions can be wrong, and a bug can allocate
  * without end. So the limiter watches the real usage, and acts before the kernel kills the process.
  */
-import { MemoryLimitError } from "@hearth/errors";
+import { type DomainError, MemoryLimitError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
-import type { RunningThread } from "../thread.ts";
 import { type MemoryPool, SMALL_TASK_BYTES, THRESHOLDS } from "./memory-pool.ts";
 import type { ProcessMemory } from "./process-memory.ts";
+import type { ThreadMemory } from "./thread-memory.ts";
 
 /** A thread can fill about 25 MB of new memory in this time. */
 export const CHECK_MS = 25;
@@ -20,7 +20,12 @@ const MIN_ENDED_BYTES = 32 * 2 ** 20;
 
 export type LimiterAction = "collect_garbage" | "end_thread";
 
-export type MeasuredThread = Pick<RunningThread, "memory" | "measure" | "end">;
+/** The part of a `RunningThread` that the limiter needs. */
+export interface MeasuredThread {
+  readonly memory: ThreadMemory;
+  measure(): void;
+  end(cause?: DomainError): Promise<void>;
+}
 
 export interface MemoryLimiterDeps {
   readonly clock: Clock;
@@ -82,19 +87,14 @@ export class MemoryLimiter {
 }
 
 /** Whether a thread is too small to be worth ending, or its tasks keep to their reservations. */
-function shouldBeSpared({
-  isBusy,
-  sizeBytes,
-  growthBytes,
-  reservedBytes,
-}: MeasuredThread["memory"]): boolean {
+function shouldBeSpared({ isBusy, sizeBytes, growthBytes, reservedBytes }: ThreadMemory): boolean {
   return sizeBytes < MIN_ENDED_BYTES || (isBusy && growthBytes <= reservedBytes + SMALL_TASK_BYTES);
 }
 
 /** Divides a process's memory into running tasks, caches and the base (all the rest). */
 export function splitUsage(
   usedBytes: number,
-  threads: readonly Pick<RunningThread, "memory">[],
+  threads: readonly Pick<MeasuredThread, "memory">[],
 ): { baseBytes: number; cacheBytes: number; taskBytes: number } {
   let [taskBytes, cacheBytes] = [0, 0];
   for (const { memory } of threads) {

@@ -23,6 +23,16 @@ interface SharedLimit {
   readonly promisedKib: Int32Array;
 }
 
+/** A thread's memory at its latest measurement. All of it is 0 once the thread has been ended. */
+export interface ThreadMemory {
+  readonly isBusy: boolean;
+  readonly sizeBytes: number;
+  /** Its running tasks have reserved this much, and have taken `growthBytes` so far. */
+  readonly reservedBytes: number;
+  readonly growthBytes: number;
+  readonly cacheBytes: number;
+}
+
 /**
  * Measures how much memory the tasks of one thread take. Both that thread and the main thread add
  * measurements, because a busy thread cannot watch itself.

@@ -15,7 +15,7 @@ export {
   type MemoryPoolSettings,
   SMALL_TASK_BYTES,
   THRESHOLDS,
-  type Workload,
+  type WorkClass,
 } from "./memory/memory-pool.ts";
 export {
   collectWhenGrown,

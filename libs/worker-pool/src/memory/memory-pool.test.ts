@@ -90,7 +90,7 @@ it("serves another fairness key before the backlog of the first", async () => {
   expect(await after()).toEqual(["a 300", "b 300"]);
 });
 
-it("does not let a busy workload take what a starved one is waiting for", async () => {
+it("does not let a busy work class take what a starved one is waiting for", async () => {
   const { ask, after, end } = memoryPoolOf();
   for (let i = 0; i < 9; i++) ask("a", "read", 100);
   ask("b", "upload", 600);
@@ -110,7 +110,7 @@ it("lets those behind a task go on when its caller leaves", async () => {
   expect(await after()).toEqual(["a 300", "a 50"]);
 });
 
-it("lets a task that fits the share of its workload pass one that has to wait", async () => {
+it("lets a task that fits the share of its work class pass one that has to wait", async () => {
   const { ask, after } = memoryPoolOf();
   ask("a", "read", 1400);
   ask("b", "compaction", 900);

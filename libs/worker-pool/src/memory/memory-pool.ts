@@ -7,9 +7,9 @@
  * cache: code, idle threads, the index, buffers and garbage. Tasks reserve what is free, and what
  * the cache has.
  *
- * Tasks wait in one queue per workload, such as ingest or compaction. A workload may have a share,
+ * Tasks wait in one queue per work class, such as ingest or compaction. A class may have a share,
  * which is memory that is guaranteed to it. Its headroom is its unused share plus all that is
- * promised to nobody. A workload that has reserved more than its share is borrowing. One that has
+ * promised to nobody. A work class that has reserved more than its share is borrowing. One that has
  * waiting tasks although it is not borrowing is starved.
  *
  * docs/internals/memory.md has examples with numbers.
@@ -17,10 +17,10 @@
 import { InvalidArgumentError, invariant, MemoryLimitError } from "@hearth/errors";
 import { type Clock, VirtualTimes, ResourcePool } from "@hearth/runtime";
 
-/** Each workload has its own queue, so that a push never waits behind a query. */
-export type Workload = "ingest" | "small queries" | "large queries" | "compaction" | "indexing";
+/** Each work class has its own queue, so that a push never waits behind a query. */
+export type WorkClass = "ingest" | "small queries" | "large queries" | "compaction" | "indexing";
 
-const WORKLOADS: Record<TaskKind, Workload> = {
+const WORK_CLASSES: Record<TaskKind, WorkClass> = {
   upload: "ingest",
   segment: "ingest",
   read: "large queries",
@@ -39,8 +39,9 @@ export const BACKGROUND_WAIT_MS = 10_000;
 /** A query consists of many tasks, so each waits only this long before it borrows idle shares. */
 const QUERY_WAIT_MS = 200;
 /**
- * A workload's first task gets at most this fraction of the headroom, unless its minimum is more,
- * so that other workloads can still start theirs. It may outgrow that later (see `askForMemory`).
+ * A work class's first task gets at most this fraction of the headroom, unless its minimum is more,
+ * so that other work classes can still start theirs. It may outgrow that later (see
+ * `askForMemory`).
  */
 const MAX_HEADROOM_FRACTION = 2 / 3;
 
@@ -48,8 +49,8 @@ export interface MemoryPoolSettings {
   readonly limitBytes: number;
   /** The most that a task could get if the process did nothing else. */
   readonly maxTaskBytes: number;
-  /** The memory guaranteed to a workload. Tasks that fit into it never wait for other work. */
-  readonly shares: ReadonlyMap<Workload, number>;
+  /** The memory guaranteed to a class. Tasks that fit into it never wait for other work. */
+  readonly shares: ReadonlyMap<WorkClass, number>;
 }
 
 export interface MemoryPoolDeps {
@@ -72,7 +73,7 @@ interface Waiter extends PromiseWithResolvers<Reservation> {
 }
 
 interface Queue {
-  readonly workload: Workload;
+  readonly workClass: WorkClass;
   readonly waiters: Set<Waiter>;
   /** Fairness keys are charged for bytes multiplied by time. */
   readonly virtualTimes: VirtualTimes;
@@ -86,9 +87,9 @@ export class MemoryPool {
   onCacheCapacity: (bytes: number) => void = () => {};
   readonly #settings: MemoryPoolSettings;
   readonly #deps: MemoryPoolDeps;
-  readonly #reserved = new ResourcePool<Workload | "unqueued">();
-  /** The workloads with waiting tasks, in the order in which they are served. */
-  readonly #queues = new Map<Workload, Queue>();
+  readonly #reserved = new ResourcePool<WorkClass | "unqueued">();
+  /** The work classes with waiting tasks, in the order in which they are served. */
+  readonly #queues = new Map<WorkClass, Queue>();
   #use = { baseBytes: 0, cacheBytes: 0 };
 
   constructor(settings: MemoryPoolSettings, deps: MemoryPoolDeps) {
@@ -103,25 +104,25 @@ export class MemoryPool {
     return { margin, base, reserved: this.#reserved.total, cache, free: this.#availableBytes - cache };
   }
 
-  /** All reservations, and the shares that their workloads are not using. */
+  /** All reservations, and the shares that their work classes are not using. */
   get promisedBytes(): number {
-    const workloads = [...this.#settings.shares.keys()];
-    return workloads.reduce((sum, workload) => sum + this.#unusedShare(workload), this.#reserved.total);
+    const workClasses = [...this.#settings.shares.keys()];
+    return workClasses.reduce((sum, workClass) => sum + this.#unusedShare(workClass), this.#reserved.total);
   }
 
   get waitingCount(): number {
     return [...this.#queues.values()].reduce((sum, { waiters }) => sum + waiters.size, 0);
   }
 
-  /** Whether a workload is blocked for lack of memory. */
+  /** Whether a work class is blocked for lack of memory. */
   get isStarved(): boolean {
-    return [...this.#queues.keys()].some((workload) => !this.#isBorrowing(workload));
+    return [...this.#queues.keys()].some((workClass) => !this.#isBorrowing(workClass));
   }
 
   /**
    * Waits until a task may start.
    *
-   * @param fairnessKey - usually the tenant. Within a workload, all keys are served equally.
+   * @param fairnessKey - usually the tenant. Within a work class, all keys are served equally.
    * @throws {InvalidArgumentError} at once, if the task can never fit.
    * @throws {MemoryLimitError} if the base leaves no room for it at present.
    * @throws the abort reason, if `signal` aborts first.
@@ -130,18 +131,19 @@ export class MemoryPool {
     signal.throwIfAborted();
     const { kind, bytes, minBytes = bytes / 3 } = need;
     const isSmall = bytes <= Math.max(SMALL_TASK_BYTES, this.#shareOf("small queries"));
-    const workload = WORKLOADS[kind] === "large queries" && isSmall ? "small queries" : WORKLOADS[kind];
-    if (minBytes > this.#settings.maxTaskBytes && !isBackground(workload))
+    const workClass =
+      WORK_CLASSES[kind] === "large queries" && isSmall ? "small queries" : WORK_CLASSES[kind];
+    if (minBytes > this.#settings.maxTaskBytes && !isBackground(workClass))
       throw taskTooLargeError(need, this.#settings);
     const waiter = { ...Promise.withResolvers<Reservation>(), need: { ...need, minBytes }, fairnessKey };
     const sinceMs = this.#deps.clock.monotonicMs();
-    const queue = this.#queues.get(workload) ?? {
-      workload,
+    const queue = this.#queues.get(workClass) ?? {
+      workClass,
       waiters: new Set(),
       virtualTimes: new VirtualTimes(),
       sinceMs,
     };
-    this.#queues.set(workload, queue);
+    this.#queues.set(workClass, queue);
     queue.waiters.add(waiter);
     const leave = (): void => {
       if (!queue.waiters.has(waiter)) return;
@@ -166,85 +168,87 @@ export class MemoryPool {
     this.onCacheCapacity(Math.max(0, this.#availableBytes));
   }
 
-  /** Starts or rejects the next task of a workload. Returns false if it has to wait. */
+  /** Starts or rejects the next task of a work class. Returns false if it has to wait. */
   #serve(queue: Queue): boolean {
-    const { workload, waiters, virtualTimes } = queue;
+    const { workClass, waiters, virtualTimes } = queue;
     const waiter = nextWaiter([...waiters], virtualTimes)!;
     const decision = this.#decide(waiter.need, queue);
     if (decision === "wait")
-      return waiter.need.bytes > this.#shareOf(workload) && this.#serveFromShare(queue);
+      return waiter.need.bytes > this.#shareOf(workClass) && this.#serveFromShare(queue);
     if (decision === "reject") {
       const usedBytes = this.#use.baseBytes + this.#reserved.total;
       waiter.reject(new MemoryLimitError({ usedBytes, limitBytes: this.#settings.limitBytes }));
     } else {
-      waiter.resolve(this.#open(workload, decision, waiter));
+      waiter.resolve(this.#open(workClass, decision, waiter));
       virtualTimes.charge(waiter.fairnessKey, decision);
       queue.sinceMs = this.#deps.clock.monotonicMs();
-      this.#queues.delete(workload);
-      this.#queues.set(workload, queue);
+      this.#queues.delete(workClass);
+      this.#queues.set(workClass, queue);
     }
     this.#remove(queue, waiter);
     return true;
   }
 
   /**
-   * Starts a task that fits into the workload's unused share, ahead of a larger one that has to
+   * Starts a task that fits into the work class's unused share, ahead of a larger one that has to
    * wait. Returns false if there is none.
    */
   #serveFromShare(queue: Queue): boolean {
-    const { workload, waiters, virtualTimes } = queue;
-    const fitting = [...waiters].filter(({ need }) => need.bytes <= this.#unusedShare(workload));
+    const { workClass, waiters, virtualTimes } = queue;
+    const fitting = [...waiters].filter(({ need }) => need.bytes <= this.#unusedShare(workClass));
     const waiter = nextWaiter(fitting, virtualTimes);
     if (!waiter) return false;
-    waiter.resolve(this.#open(workload, waiter.need.bytes, waiter));
+    waiter.resolve(this.#open(workClass, waiter.need.bytes, waiter));
     this.#remove(queue, waiter);
     return true;
   }
 
   /** Returns the bytes to reserve if the task can start now, or else what to do with it. */
-  #decide({ bytes, minBytes }: Waiter["need"], { workload, sinceMs }: Queue): number | "wait" | "reject" {
-    if (bytes <= this.#unusedShare(workload)) return bytes;
+  #decide({ bytes, minBytes }: Waiter["need"], { workClass, sinceMs }: Queue): number | "wait" | "reject" {
+    if (bytes <= this.#unusedShare(workClass)) return bytes;
     const headroomBytes =
-      this.#usableBytes - this.#use.baseBytes - this.promisedBytes + this.#unusedShare(workload);
-    // A workload that is making progress must not take what a starved one is waiting for.
-    if (this.#isBorrowing(workload)) return bytes <= headroomBytes && !this.isStarved ? bytes : "wait";
+      this.#usableBytes - this.#use.baseBytes - this.promisedBytes + this.#unusedShare(workClass);
+    // A work class that is making progress must not take what a starved one is waiting for.
+    if (this.#isBorrowing(workClass)) return bytes <= headroomBytes && !this.isStarved ? bytes : "wait";
 
-    // Predictions are cautious, so one task of each workload may try with less.
+    // Predictions are cautious, so one task of each work class may try with less.
     if (minBytes <= headroomBytes)
       return Math.min(bytes, Math.max(minBytes, MAX_HEADROOM_FRACTION * headroomBytes));
     const waitedMs = this.#deps.clock.monotonicMs() - sinceMs;
-    if (isBackground(workload)) return waitedMs >= BACKGROUND_WAIT_MS ? bytes : "wait";
+    if (isBackground(workClass)) return waitedMs >= BACKGROUND_WAIT_MS ? bytes : "wait";
     // If the base stays large, as with a full index, idle shares are better lent than wasted.
-    const mayBorrowShares = waitedMs >= (workload === "ingest" ? COLLECTION_WAIT_MS : QUERY_WAIT_MS);
+    const mayBorrowShares = waitedMs >= (workClass === "ingest" ? COLLECTION_WAIT_MS : QUERY_WAIT_MS);
     if (mayBorrowShares && minBytes <= this.#availableBytes) return minBytes;
     const fitsLater = this.#use.baseBytes + minBytes <= this.#usableBytes;
     return fitsLater || waitedMs < COLLECTION_WAIT_MS ? "wait" : "reject";
   }
 
   #open(
-    workload: Workload | "unqueued",
+    workClass: WorkClass | "unqueued",
     grantedBytes: number,
     { need, fairnessKey }: { need: MemoryNeed; fairnessKey: string },
   ): Reservation {
     const { clock, onPeak } = this.#deps;
     const [bytes, startMs] = [Math.ceil(grantedBytes), clock.monotonicMs()];
     invariant(Number.isSafeInteger(bytes) && bytes >= 0, "a prediction is a number of bytes");
-    this.#reserved.add(workload, bytes);
+    this.#reserved.add(workClass, bytes);
     return {
       bytes,
       notePeak: (peakBytes) => onPeak?.(need, peakBytes),
       [Symbol.dispose]: () => {
-        this.#reserved.add(workload, -bytes);
-        if (workload === "unqueued") return;
-        this.#queues.get(workload)?.virtualTimes.charge(fairnessKey, bytes * (clock.monotonicMs() - startMs));
+        this.#reserved.add(workClass, -bytes);
+        if (workClass === "unqueued") return;
+        this.#queues
+          .get(workClass)
+          ?.virtualTimes.charge(fairnessKey, bytes * (clock.monotonicMs() - startMs));
         if (this.#queues.size > 0) this.update();
       },
     };
   }
 
-  #remove({ workload, waiters }: Queue, waiter: Waiter): void {
+  #remove({ workClass, waiters }: Queue, waiter: Waiter): void {
     waiters.delete(waiter);
-    if (waiters.size === 0) this.#queues.delete(workload);
+    if (waiters.size === 0) this.#queues.delete(workClass);
   }
 
   get #usableBytes(): number {
@@ -256,16 +260,16 @@ export class MemoryPool {
     return this.#usableBytes - this.#use.baseBytes - this.#reserved.total;
   }
 
-  #shareOf(workload: Workload): number {
-    return this.#settings.shares.get(workload) ?? 0;
+  #shareOf(workClass: WorkClass): number {
+    return this.#settings.shares.get(workClass) ?? 0;
   }
 
-  #unusedShare(workload: Workload): number {
-    return Math.max(0, this.#shareOf(workload) - this.#reserved.usedBy(workload));
+  #unusedShare(workClass: WorkClass): number {
+    return Math.max(0, this.#shareOf(workClass) - this.#reserved.usedBy(workClass));
   }
 
-  #isBorrowing(workload: Workload): boolean {
-    return this.#reserved.usedBy(workload) > this.#shareOf(workload);
+  #isBorrowing(workClass: WorkClass): boolean {
+    return this.#reserved.usedBy(workClass) > this.#shareOf(workClass);
   }
 }
 
@@ -306,8 +310,8 @@ function nextWaiter(waiters: readonly Waiter[], virtualTimes: VirtualTimes): Wai
 }
 
 /** Background work has no caller whom we could reject. */
-function isBackground(workload: Workload): boolean {
-  return workload === "compaction" || workload === "indexing";
+function isBackground(workClass: WorkClass): boolean {
+  return workClass === "compaction" || workClass === "indexing";
 }
 
 function taskTooLargeError(

@@ -6,7 +6,7 @@
 import { buildCatalog, targetsOf, type Target } from "@hearth/config";
 import { invariant } from "@hearth/errors";
 import { isScraping } from "@hearth/scraper/config";
-import { type Workload, type MemoryPoolSettings, type ThreadHeap, THRESHOLDS } from "@hearth/worker-pool";
+import { type WorkClass, type MemoryPoolSettings, type ThreadHeap, THRESHOLDS } from "@hearth/worker-pool";
 import { schemas, type HearthSettings } from "../settings.ts";
 import type { ContainerLimits } from "./container-limits.ts";
 
@@ -48,11 +48,11 @@ const CACHE_FRACTION = { alone: 3 / 4, besideCompaction: 0.55 };
 /** Every process has connections, so they get a fixed fraction before the other buffers do. */
 const CONNECTIONS_FRACTION = 1 / 6;
 
-/** The fractions of the limit that the memory pool keeps for some workloads. */
-const WORKLOAD_SHARES: readonly { workload: Workload; service: Target; fraction: number }[] = [
-  { workload: "ingest", service: "distributor", fraction: 1 / 32 },
-  { workload: "small queries", service: "query-backend", fraction: 1 / 32 },
-  { workload: "compaction", service: "compaction-worker", fraction: 1 / 16 },
+/** The fractions of the limit that the memory pool keeps for some work classes. */
+const WORK_CLASS_SHARES: readonly { workClass: WorkClass; service: Target; fraction: number }[] = [
+  { workClass: "ingest", service: "distributor", fraction: 1 / 32 },
+  { workClass: "small queries", service: "query-backend", fraction: 1 / 32 },
+  { workClass: "compaction", service: "compaction-worker", fraction: 1 / 16 },
 ];
 
 /** The settings of each thread pool. The distributor and the segment writer share their threads. */
@@ -207,13 +207,13 @@ export function planBudget(
     isTight,
     maxOldBytes: limits.memoryBytes / 2,
   };
-  const workloads = WORKLOAD_SHARES.filter(
+  const workClasses = WORK_CLASS_SHARES.filter(
     ({ service }) => runs(service) && Number.isFinite(limits.memoryBytes),
   );
   const work = {
     maxTaskBytes: wholeMib(Math.max(MIN_DATA_BYTES, dividedBytes)),
     shares: new Map(
-      workloads.map(({ workload, fraction }) => [workload, wholeMib(limits.memoryBytes * fraction)]),
+      workClasses.map(({ workClass, fraction }) => [workClass, wholeMib(limits.memoryBytes * fraction)]),
     ),
   };
   return {

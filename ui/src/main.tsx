@@ -12,7 +12,6 @@ import "./export/on-demand-exports.ts";
 import "./export/tables.ts";
 import "./flame/origin-swatch.tsx";
 import "./own-code/own-code-prefixes.ts";
-import "./samples/on-demand-span-search.ts";
 import "./selection/selection.ts";
 
 import { render } from "preact";

@@ -2,7 +2,6 @@ import { rangeProblem } from "@hearth/reports/text/time-range";
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
 
-import { NoAccess } from "../account/on-demand-account.ts";
 import { setParams, useAddress, wantsExact } from "../address/router.ts";
 import { loadConfig, may, useConfig } from "../api/config.ts";
 import { serverWarning } from "../api/http.ts";
@@ -25,6 +24,7 @@ import "./app.css";
 
 const TICK_MS = 250;
 
+const NoAccess = onDemand(async () => (await import("../account/account.tsx")).NoAccess);
 const EstimateBar = onDemand(async () => (await import("../estimates/estimate-bar.tsx")).EstimateBar);
 const Explanation = onDemand(async () => (await import("../estimates/estimate-bar.tsx")).Explanation);
 

@@ -2,7 +2,6 @@ import { parseTime, rangeProblem, resolveRange, shiftRange } from "@hearth/repor
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { Account } from "../account/on-demand-account.ts";
 import { linkTo, linkWith, useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
@@ -25,6 +24,7 @@ const TABS = ["services", "functions", "compare", "file", "status"] as const;
 /** The parameters that give the two sides of a comparison their own times. */
 const SIDE_TIMES = ["afrom", "ato", "bfrom", "bto"];
 
+const Account = onDemand(async () => (await import("../account/account.tsx")).Account);
 const ShortcutList = onDemand(async () => (await import("./shortcut-list.tsx")).ShortcutList);
 
 export function Header(): VNode {

@@ -3,8 +3,10 @@ import { formatFilters } from "@hearth/reports/text/filters";
 import type { VNode } from "preact";
 
 import { useAddress } from "../address/router.ts";
-import { Lines } from "../lines/on-demand-lines.ts";
+import { onDemand } from "../controls/on-demand.tsx";
 import type { Sides } from "./use-sides.ts";
+
+const Lines = onDemand(async () => (await import("../lines/lines.tsx")).Lines);
 
 interface ComparedLinesProps {
   readonly sides: Sides;

@@ -5,7 +5,9 @@ import { useRef } from "preact/hooks";
 import type { FilterMenuProps } from "./filter-menu.tsx";
 import { Icon, IconButton } from "./icon.tsx";
 import { MenuButton } from "./menu.tsx";
-import { FilterMenu } from "./on-demand-filter-menu.ts";
+import { onDemand } from "./on-demand.tsx";
+
+const FilterMenu = onDemand(async () => (await import("./filter-menu.tsx")).FilterMenu);
 
 const OPERATOR_WORDS = { "=": "is", "!=": "is not", "=~": "matches", "!~": "does not match" } as const;
 

@@ -6,7 +6,7 @@ import { useState } from "preact/hooks";
 import { analysisService } from "../api/client.ts";
 import { invalidateQueries } from "../api/use-query.ts";
 import { Dialog } from "../controls/dialog.tsx";
-import { FormError, openDialog, useSaveState } from "../controls/form.tsx";
+import { FormError, useSaveState } from "../controls/form.tsx";
 
 export interface AcceptableRelease {
   readonly serviceName: string;
@@ -15,10 +15,6 @@ export interface AcceptableRelease {
 }
 
 /** Asks why a release's higher cost is acceptable, or for the confirmation to undo accepting it. */
-export function openAcceptDialog(release: AcceptableRelease): void {
-  openDialog((close) => <AcceptDialog {...release} onClose={close} />);
-}
-
 function AcceptDialog(props: AcceptableRelease & { readonly onClose: () => void }): VNode {
   const { serviceName, version, acceptance, onClose } = props;
   const [note, setNote] = useState("");

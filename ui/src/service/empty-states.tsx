@@ -2,7 +2,7 @@ import { profileType, typeParam } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 
 import { linkWith, setParams, useAddress } from "../address/router.ts";
-import { FilterError } from "../controls/on-demand-filter-menu.ts";
+import { FilterError } from "../controls/filter-menu.tsx";
 import { EmptyState } from "../controls/pane.tsx";
 import { SilentService } from "./silent-service.tsx";
 import type { ServiceProps, Totals } from "./use-service.ts";

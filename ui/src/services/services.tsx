@@ -10,7 +10,6 @@ import type { OtherFinding } from "../changes/other-findings.ts";
 import { EmptyState } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
-import { SpanSearch } from "../samples/on-demand-span-search.ts";
 import { parseSpanId } from "../selection/sample-ids.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
 import { serviceLink } from "./service-link.ts";
@@ -20,6 +19,7 @@ import { ServicesExport } from "./services-export.tsx";
 import { ShareBar } from "./share-bar.tsx";
 import { summarizeChange, summarizeLevel, summarizeRegressions } from "./summary.ts";
 
+const SpanSearch = onDemand(async () => (await import("../samples/span-search.tsx")).SpanSearch);
 const RangeSuggestions = onDemand(
   async () => (await import("../controls/range-suggestions.tsx")).RangeSuggestions,
 );

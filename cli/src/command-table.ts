@@ -48,7 +48,7 @@ export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
   pgo: move("save a profile for go build -pgo", () => import("./commands/pgo.ts")),
   "debuginfo upload": move(
     "upload binaries, which name native frames",
-    () => import("./commands/debuginfo/upload.ts"),
+    () => import("./commands/debuginfo-upload.ts"),
   ),
   "rules list": metrics(
     "list the recording rules, with their last results",
@@ -67,10 +67,7 @@ export const COMMANDS: CommandTable & Record<RecommendedCommand, CommandRow> = {
   "token revoke": operate("remove a token", () => import("./commands/token/revoke-token.ts")),
   "storage check": operate("check access to the bucket", () => import("./commands/storage-check.ts")),
   "storage verify": operate("find corrupt and missing blocks", () => import("./commands/storage-verify.ts")),
-  "delete-profiles": operate(
-    "delete profiles on request",
-    () => import("./commands/delete-profiles/delete-profiles.ts"),
-  ),
+  "delete-profiles": operate("delete profiles on request", () => import("./commands/delete-profiles.ts")),
   "rebuild-index": operate(
     "restore the metastore's index from the bucket",
     () => import("./commands/rebuild-index.ts"),

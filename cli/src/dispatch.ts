@@ -1,9 +1,9 @@
 import { commandLine, programName } from "@hearth/config/command-line";
 import { closest, failureText } from "@hearth/errors";
 import { printable, printableJson } from "@hearth/reports/text/printable";
+
 import { COMMANDS, SERVER, type CommandRow, type CommandTable } from "./command-table.ts";
 import { EXIT, UsageError } from "./command.ts";
-import { ignoreOutputErrors } from "./ignore-output-errors.ts";
 
 interface Call {
   /** The name that error messages begin with. */
@@ -106,4 +106,13 @@ Exit codes: 0 success, 1 a regression or problem was found, 2 invalid arguments,
 
 function rowText([name, { summary }]: readonly [string, CommandRow]): string {
   return `  ${name.padEnd(19)} ${summary}\n`;
+}
+
+/**
+ * Keeps the process running if a write to stdout or stderr fails, for example because the log file
+ * is on a full disk. The failed output is lost, but logging resumes as soon as writes succeed
+ * again.
+ */
+function ignoreOutputErrors({ stdout, stderr }: Pick<NodeJS.Process, "stdout" | "stderr">): void {
+  for (const output of [stdout, stderr]) output.on("error", () => undefined);
 }

@@ -12,7 +12,7 @@ import { CallTreeBuilder } from "@hearth/analysis/testing";
 import { releasePair, timePairs } from "./compare/pairs.ts";
 import { profilecliCommand } from "./export/commands.ts";
 import { toCsv } from "./export/csv.ts";
-import { withChains } from "./flame/chains.ts";
+import { withChains } from "./flame/simplify-tree.ts";
 import { findFocus, focusId } from "./flame/focus-id.ts";
 import { frameTree, nameOf, pathOf, ROOT, truncatedWeight, type FrameTree } from "./flame/frame-tree.ts";
 import { barAt, layOut } from "./flame/layout.ts";

@@ -2,14 +2,15 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
+
 import { fileProblem } from "@hearth/config";
-import { systemClock } from "@hearth/runtime";
 import { describeEstimate, leastPrecise } from "@hearth/reports/text/estimates";
-import { describeCall, describePlan } from "@hearth/reports/text/explanations";
+import { describeCall, describePlan, describeProgress } from "@hearth/reports/text/explanations";
+import { systemClock, systemRandom, type Clock } from "@hearth/runtime";
 import { Option } from "commander";
+
 import { UsageError } from "../command.ts";
 import type { Context } from "../define-command.ts";
-import { withProgress } from "./query-progress.ts";
 import { ServerApi, type Fetch, type ServerAddress } from "./server-api.ts";
 import { DEFAULT_URL, serverVariables } from "./server-variables.ts";
 
@@ -25,6 +26,8 @@ export interface ServerFlags {
   readonly exact?: boolean | undefined;
   readonly explain?: boolean;
 }
+
+const POLL_MS = 1000;
 
 /** @param role - the role that the command needs. */
 export function serverOptions(role: string): Option[] {
@@ -93,6 +96,35 @@ export function connect(flags: ServerFlags, role: string, context: Context): Ser
   if (flags.explain) api.explanations = [];
   terminal.moreJson = () => ({ estimate: leastPrecise(api.estimates), explanations: api.explanations });
   return resources.adopt(api, () => printNotes(api, context));
+}
+
+/** Returns a `fetch` that shows the progress of each exact query until its response arrives. */
+export function withProgress(
+  { address, fetch }: { readonly address: ServerAddress; readonly fetch: Fetch },
+  clock: Clock,
+  show: (text: string) => void,
+): Fetch {
+  const api = new ServerApi(address, "read", fetch);
+  const startMs = clock.monotonicMs();
+  const follow = async (id: string, signal: AbortSignal): Promise<never> => {
+    for (;;) {
+      await clock.sleep(POLL_MS, signal);
+      const progress = await api
+        .get(`api/v1/query-progress?id=${id}`, signal)
+        .then((body) => JSON.parse(new TextDecoder().decode(body)) as object)
+        // The query itself reports any problem with the server.
+        .catch(() => ({}));
+      signal.throwIfAborted();
+      show(`${describeProgress(progress)} (${Math.floor((clock.monotonicMs() - startMs) / 1000)} s)`);
+    }
+  };
+  return (target, request) => {
+    if (!request.headers["x-hearth-exact"]) return fetch(target, request);
+    const id = systemRandom.fill(new Uint8Array(12)).join("-");
+    const done = new AbortController();
+    const response = fetch(target, { ...request, headers: { ...request.headers, "x-hearth-query-id": id } });
+    return Promise.race([response, follow(id, done.signal)]).finally(() => done.abort());
+  };
 }
 
 function printNotes({ explanations = [], estimates, warnings }: ServerApi, { terminal }: Context): void {

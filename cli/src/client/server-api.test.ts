@@ -1,12 +1,13 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+
 import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { describe, expect, it } from "@jest/globals";
 
 import { openAgent } from "./open-agent.ts";
-import { ServerApi } from "./server-api.ts";
+import { readRejection, ServerApi } from "./server-api.ts";
 
 const details = [{ debug: { domain: "hearth", reason: "NO_TENANT" } }];
 /** The message has words that fit every kind of advice. */
@@ -62,4 +63,12 @@ describe("an error of the server", () => {
     await expect(call).rejects.toThrow(new error("rejected: the reason"));
     await expect(call).rejects.toBeInstanceOf(error);
   });
+});
+
+it.each([
+  [404, "404 page not found\n", /^HTTP status 404: 404 page not found; check --url/u],
+  [404, '{"code":"not_found","message":"no such rule"}', /^not_found: no such rule$/u],
+  [502, "Bad Gateway", /^HTTP status 502: Bad Gateway$/u],
+])("advises checking the address only if the path is unknown: %i %j", (status, body, want) => {
+  expect(readRejection(status, body).message).toMatch(want);
 });

@@ -8,6 +8,7 @@ import {
   type MessageInitShape,
   type MessageShape,
 } from "@bufbuild/protobuf";
+import { commandLine } from "@hearth/config/command-line";
 import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from "@hearth/errors";
 import type { ApiClient } from "@hearth/reports";
 import { CLIENT_ACCEPT } from "@hearth/reports/text/api";
@@ -15,8 +16,8 @@ import { splitWarning, type EstimateWarning } from "@hearth/reports/text/estimat
 import { parseExplanation, type ExplainedCall } from "@hearth/reports/text/explanations";
 import type { RetryPolicy } from "@hearth/runtime";
 import { TENANT_HEADER } from "@hearth/tenancy";
+
 import { UsageError } from "../command.ts";
-import { accessAdvice, hasInvalidSelector, readRejection, RequestRejectedError } from "./rejection.ts";
 
 export interface ServerAddress {
   readonly url: string;
@@ -38,6 +39,23 @@ export type Fetch = (
   address: string,
   request: { method: string; headers: Record<string, string>; body?: string | Blob; signal: AbortSignal },
 ) => Promise<FetchResponse>;
+
+/** The fields of an error response. Those that the server has not stated are undefined. */
+export interface ServerRejection {
+  /** The text for people. Nothing may depend on its wording. */
+  readonly message: string;
+  /** The Connect code, such as `not_found`. */
+  readonly code?: string | undefined;
+  /** The reason in the error's details, such as `NO_TENANT`. */
+  readonly reason?: string | undefined;
+  /** The flag of the server's setting that applies. */
+  readonly setting?: string | undefined;
+}
+
+const SELECTOR_FIELDS: ReadonlySet<string> = new Set(["labelSelector", "labelSelectors", "matchers"]);
+
+const WRONG_ADDRESS =
+  "; check --url: in a cluster, uploads of profiles go to a distributor, and all else to a query frontend";
 
 /**
  * An HTTP client for the server's public API. A failed call throws {@link UnavailableError} if a
@@ -159,6 +177,37 @@ export class ServerApi implements ApiClient {
   }
 }
 
+interface ErrorBody {
+  readonly code?: string;
+  readonly message?: unknown;
+  readonly details?: { debug?: { domain?: string; reason?: string; metadata?: { setting?: string } } }[];
+}
+
+/** The server has rejected a request, and would reject it again. */
+export class RequestRejectedError extends FailedPreconditionError {
+  readonly response: ServerRejection;
+
+  constructor(response: ServerRejection, advice: string) {
+    super(response.message + advice);
+    this.response = response;
+  }
+}
+
+/** Reads an error response, which is a Connect error unless it comes from a proxy. */
+export function readRejection(status: number, text: string): ServerRejection {
+  const advice = status === 404 ? WRONG_ADDRESS : "";
+  const foreign = { message: `HTTP status ${status}: ${shorten(text.trim())}${advice}` };
+  try {
+    const { message, code, details = [] } = JSON.parse(text) as ErrorBody;
+    if (typeof message !== "string") return foreign;
+    const info = details.find(({ debug }) => debug?.domain === "hearth")?.debug;
+    const facts = { code, reason: info?.reason, setting: info?.metadata?.setting };
+    return { ...facts, message: code === "unknown" ? message : `${String(code)}: ${message}` };
+  } catch {
+    return foreign;
+  }
+}
+
 /** Returns an error handler that reports an invalid selector in `request` as a usage error. */
 function explainInvalidSelector(request: object): (error: unknown) => Promise<never> {
   return async (error) => {
@@ -172,4 +221,40 @@ function explainInvalidSelector(request: object): (error: unknown) => Promise<ne
 
 function hasTemporaryStatus({ status }: FetchResponse): boolean {
   return status >= 500 || status === 408 || status === 429;
+}
+
+/** Returns what to append to a rejection for the caller's token or tenant, or an empty string. */
+function accessAdvice(
+  { code, reason }: ServerRejection,
+  {
+    role,
+    token,
+    skippedTokenVariable,
+  }: { role: string; token: string; skippedTokenVariable?: string | undefined },
+): string {
+  if (reason === "NO_TENANT") return "; give --tenant, or set HEARTH_TENANT";
+  if (code === "unauthenticated" && token === "" && skippedTokenVariable !== undefined)
+    return `; ${skippedTokenVariable} was not sent, because it is for another server: set HEARTH_URL and HEARTH_TOKEN together, or give --token-file`;
+  if (code === "unauthenticated") return "; give a valid token in HEARTH_TOKEN, --token-file or --token";
+  // A server without authentication denies some requests too, and no token would cure that.
+  if (code !== "permission_denied" || token === "") return "";
+  return `; check --tenant, or create a token with: ${commandLine("token new", `NAME --tenants TENANT --roles ${role}`)}`;
+}
+
+/** Returns whether a request has a label selector that the server's own parser rejects. */
+async function hasInvalidSelector(request: object): Promise<boolean> {
+  const { parseSelector } = await import("@hearth/labels");
+  try {
+    for (const selector of selectorsIn(request)) parseSelector(selector);
+    return false;
+  } catch {
+    return true;
+  }
+}
+
+function selectorsIn(value: unknown): string[] {
+  if (typeof value !== "object" || value === null) return [];
+  return Object.entries(value).flatMap(([name, field]) =>
+    SELECTOR_FIELDS.has(name) ? [field as string | string[]].flat().filter(Boolean) : selectorsIn(field),
+  );
 }

@@ -11,10 +11,18 @@ import {
 import { InvalidArgumentError, Option } from "commander";
 import { EXIT } from "../command.ts";
 import { defineCommand, usageError, type Context } from "../define-command.ts";
+import { cannotWrite } from "../output/files.ts";
 import { markdown } from "../output/markdown.ts";
-import { cannotWrite } from "../output/save-file.ts";
-import { openSides, sideArguments, sideOptions, type SideFlags } from "../sources/sides.ts";
-import { rethrowAsUsage, SOURCE_NOTE, sourceOptions, Sources } from "../sources/sources.ts";
+import {
+  openSides,
+  rethrowAsUsage,
+  sideArguments,
+  sideOptions,
+  SOURCE_NOTE,
+  sourceOptions,
+  Sources,
+  type SideFlags,
+} from "../sources/sources.ts";
 
 export interface VerdictFlags {
   readonly maxIncrease: number;

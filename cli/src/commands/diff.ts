@@ -1,7 +1,15 @@
 import { reportComparison } from "@hearth/reports";
 import { defineCommand, limitOption } from "../define-command.ts";
-import { openSides, sideArguments, sideOptions, type SideFlags } from "../sources/sides.ts";
-import { rethrowAsUsage, SOURCE_NOTE, sourceOptions, Sources } from "../sources/sources.ts";
+import {
+  openSides,
+  rethrowAsUsage,
+  sideArguments,
+  sideOptions,
+  SOURCE_NOTE,
+  sourceOptions,
+  Sources,
+  type SideFlags,
+} from "../sources/sources.ts";
 
 export const run = defineCommand<SideFlags & { limit: number }>({
   description:

@@ -1,15 +1,15 @@
 import { gzipSync } from "node:zlib";
 import { FailedPreconditionError } from "@hearth/errors";
 import { parseTimeArgument, selectorFor, Server, ServerSource } from "@hearth/reports";
-import { systemClock } from "@hearth/runtime";
 import { formatBytes } from "@hearth/reports/text/numbers";
 import { CPU_TYPE_ID } from "@hearth/reports/text/profile-types";
+import { systemClock } from "@hearth/runtime";
 import { Argument, Option } from "commander";
 import { connect, queryOptions } from "../client/connection.ts";
-import { RequestRejectedError } from "../client/rejection.ts";
+import { RequestRejectedError } from "../client/server-api.ts";
 import { NEVER_ABORTED } from "../command.ts";
 import { defineCommand } from "../define-command.ts";
-import { saveFile } from "../output/save-file.ts";
+import { saveFile } from "../output/files.ts";
 import { asUsage, periodOptions, Sources, type SourceFlags } from "../sources/sources.ts";
 
 export const run = defineCommand<SourceFlags & { output: string }>({

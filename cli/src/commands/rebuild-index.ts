@@ -1,6 +1,7 @@
 import { defineSettings, setting } from "@hearth/config";
 import { DomainError, operatorMessage } from "@hearth/errors";
 import type { RebuildIndexResponse } from "@hearth/proto/hearth/metastore/v1";
+import { plural } from "@hearth/reports/text/numbers";
 import { retry, UlidFactory } from "@hearth/runtime";
 import {
   expectReadableBucket,
@@ -8,14 +9,9 @@ import {
   type Maintenance,
   OUTAGE_RETRIES,
 } from "@hearth/standalone/commands/maintenance";
-import { plural } from "@hearth/reports/text/numbers";
 import { EXIT } from "../command.ts";
 import type { Terminal } from "../output/terminal.ts";
-import {
-  maintenanceFields,
-  maintenanceSchemas,
-  maintenanceTarget,
-} from "../settings/maintenance-settings.ts";
+import { maintenanceFields, maintenanceSchemas, maintenanceTarget } from "../settings/command-settings.ts";
 import { settingsCommand } from "../settings/settings-command.ts";
 
 export const rebuildSchemas = {

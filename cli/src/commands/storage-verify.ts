@@ -1,4 +1,5 @@
 import { defineSettings, setting } from "@hearth/config";
+import { formatBytes, plural } from "@hearth/reports/text/numbers";
 import { RateLimit } from "@hearth/runtime";
 import {
   type BlockProblem,
@@ -7,14 +8,9 @@ import {
   verifyBucket,
   type VerifyCounts,
 } from "@hearth/standalone/commands/maintenance";
-import { formatBytes, plural } from "@hearth/reports/text/numbers";
 import { EXIT } from "../command.ts";
 import type { Terminal } from "../output/terminal.ts";
-import {
-  maintenanceFields,
-  maintenanceSchemas,
-  maintenanceTarget,
-} from "../settings/maintenance-settings.ts";
+import { maintenanceFields, maintenanceSchemas, maintenanceTarget } from "../settings/command-settings.ts";
 import { settingsCommand } from "../settings/settings-command.ts";
 
 const schemas = {

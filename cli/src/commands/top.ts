@@ -1,7 +1,7 @@
 import { FileSource, reportFunction, reportTop } from "@hearth/reports";
 import { Option } from "commander";
 import { defineCommand, limitOption } from "../define-command.ts";
-import { printSource } from "../sources/annotated-source.ts";
+import { printSource } from "../sources/checkout.ts";
 import {
   rethrowAsUsage,
   SOURCE_NOTE,

@@ -5,7 +5,7 @@ import { parseTimeArgument, Server } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";
 import { Argument, Option } from "commander";
 import { connect, serverOptions, type ServerFlags } from "../client/connection.ts";
-import { RequestRejectedError } from "../client/rejection.ts";
+import { RequestRejectedError } from "../client/server-api.ts";
 import { labelOption, uploadProfile, uploadTarget } from "../client/upload-profile.ts";
 import { EXIT, NEVER_ABORTED, UsageError } from "../command.ts";
 import { defineCommand, positiveInteger } from "../define-command.ts";

@@ -17,9 +17,8 @@ import { connect, serverOptions, type ServerFlags } from "../client/connection.t
 import { labelOption, uploadProfile, uploadTarget, type UploadTarget } from "../client/upload-profile.ts";
 import { NEVER_ABORTED } from "../command.ts";
 import { limitOption, usageError, type Context } from "../define-command.ts";
-import { saveFile } from "../output/save-file.ts";
+import { encodeProfile, formatOfPath, saveFile } from "../output/files.ts";
 import { parseFile } from "./local-files.ts";
-import { encodeProfile, formatOfPath } from "./write-profile.ts";
 
 export interface RecordingFlags extends ServerFlags {
   readonly output?: string;

@@ -4,7 +4,7 @@ import { evaluationOf } from "@hearth/findings/verdicts";
 import { fetchFleet, isLastingRegression } from "./fleet.ts";
 import { message, paragraph, sentence, text, value, type Report, type Text } from "./report.ts";
 import type { Server } from "./server.ts";
-import { NoDataError, InvalidQueryError, quote } from "./sources/no-data.ts";
+import { NoDataError, InvalidQueryError, quote } from "./sources/errors.ts";
 import type { TimeRange } from "./text/time-range.ts";
 import { describeAcceptance } from "./text/verdicts.ts";
 

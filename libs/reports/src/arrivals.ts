@@ -9,7 +9,7 @@ import { HOUR_MS } from "@hearth/runtime/time-units";
 import { describePeriod } from "./period.ts";
 import { message, paragraph, table, text, value, type Block, type Paragraph, type Report } from "./report.ts";
 import type { Server } from "./server.ts";
-import { NoDataError, quote, quoteIfNeeded, suggest } from "./sources/no-data.ts";
+import { NoDataError, quote, quoteIfNeeded, suggest } from "./sources/errors.ts";
 import { arrivalsProblem, isAccepted, type Arrival, type Arrivals } from "./text/arrivals.ts";
 import { capitalize } from "./text/names.ts";
 import { plural } from "./text/numbers.ts";

@@ -5,8 +5,10 @@ import { isCodeChange, evaluationOf } from "@hearth/findings/verdicts";
 import { causeTable, commitsNote } from "./comparison.ts";
 import {
   fetchFleet,
+  fetchOutliers,
   isCurrentRegression,
   isLastingRegression,
+  outlierNotes,
   pendingNote,
   sourcesNote,
   typeOf,
@@ -14,7 +16,6 @@ import {
   type TypedEvent,
 } from "./fleet.ts";
 import { describeBuild } from "./function-detail.ts";
-import { fetchOutliers, outlierNotes } from "./outliers.ts";
 import { reportPeak } from "./peak.ts";
 import { describePeriod } from "./period.ts";
 import {
@@ -31,7 +32,6 @@ import {
 import { rangeFields, type Server } from "./server.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import { nameTypes } from "./sources/type-names.ts";
-import { callTable, analyzeForLists, withPositions } from "./top.ts";
 import { describeCoincidence, describeEvent, sidesOfEvent, unmentionedRelease } from "./text/events.ts";
 import { formatFilters, ID_LABELS, parseFilters, splitSelector } from "./text/filters.ts";
 import { formatEstimate } from "./text/numbers.ts";
@@ -39,6 +39,7 @@ import { typeParam } from "./text/profile-types.ts";
 import type { TimeRange } from "./text/time-range.ts";
 import { formatTime } from "./text/times.ts";
 import { describeAcceptance, shortVersion, toneOf } from "./text/verdicts.ts";
+import { callTable, analyzeForLists, withPositions } from "./top.ts";
 
 /** The report on one service describes this many events: lasting changes, leaks or spikes. */
 const MAX_EVENTS = 3;

@@ -16,17 +16,24 @@ import {
   type Report,
   type Text,
 } from "./report.ts";
+import {
+  commonType,
+  compareRuns,
+  findWorkloads,
+  isTimed,
+  meanCosts,
+  type CheckedSide,
+  type Workload,
+} from "./runs/workloads.ts";
+import { coverageProblem, describeUnprofiledIncrease } from "./sources/coverage.ts";
+import { quote } from "./sources/errors.ts";
 import { FileSource } from "./sources/file-source.ts";
-import { quote } from "./sources/no-data.ts";
 import { ServerSource } from "./sources/server-source.ts";
 import type { Sides, Source } from "./sources/source.ts";
 import { capitalize } from "./text/names.ts";
-import { withPositions } from "./top.ts";
-import { commonType, compareRuns, meanCosts } from "./runs/compare-runs.ts";
-import { coverageProblem, describeUnprofiledIncrease } from "./sources/coverage.ts";
-import { findWorkloads, isTimed, type CheckedSide, type Workload } from "./runs/workloads.ts";
 import { formatEstimate, formatShare } from "./text/numbers.ts";
 import { typeNoun } from "./text/profile-types.ts";
+import { withPositions } from "./top.ts";
 
 export interface CheckOptions {
   /** The largest increase that passes, as a fraction. */

@@ -1,14 +1,15 @@
-import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
+import type { ChangeEvent, Outlier, OutlierReport, ServiceChanges } from "@hearth/findings";
 import { isOpen, isRegression } from "@hearth/findings/verdicts";
 
-import { paragraph, type Block } from "./report.ts";
+import { paragraph, sentence, text, value, type Block } from "./report.ts";
 import { rangeFields, type Server } from "./server.ts";
-import { quote } from "./sources/no-data.ts";
+import { quote } from "./sources/errors.ts";
 import { noProfiles } from "./sources/server-source.ts";
 import { chooseType, reportedType } from "./sources/type-names.ts";
 import { OMITTED_EBPF } from "./text/ebpf.ts";
 import { fetchFilteredChanges, scopeSelector } from "./text/filtered-changes.ts";
 import { withoutBraces } from "./text/filters.ts";
+import { describeComparedTime, describeOutlier } from "./text/outliers.ts";
 import { isEquivalentType, profileType, type ProfileType } from "./text/profile-types.ts";
 import type { TimeRange } from "./text/time-range.ts";
 
@@ -29,7 +30,7 @@ export interface Fleet {
   readonly omitsEbpf: boolean;
 }
 
-export interface ServiceState extends Partial<
+interface ServiceState extends Partial<
   Pick<ServiceChanges, "level" | "activeMs" | "periodChange" | "profileTypeId">
 > {
   readonly serviceName: string;
@@ -129,6 +130,37 @@ export function pendingNote({ pendingChecks }: Fleet): Block[] {
 
 export function sourcesNote({ omitsEbpf }: Fleet): Block[] {
   return omitsEbpf ? [paragraph(OMITTED_EBPF, "quiet")] : [];
+}
+
+/** Fetches the instances that use far more than their peers, in the query's type if it has one. */
+export async function fetchOutliers(
+  server: Server,
+  { range, type, selector: labelSelector = "{}" }: FleetQuery,
+  services: Fleet["services"],
+): Promise<OutlierReport> {
+  const report = await server.analysis("listOutliers", { labelSelector, ...rangeFields(range) });
+  const typeIds = new Map(
+    services.map(({ serviceName, profileTypeId = "" }) => [serviceName, profileTypeId]),
+  );
+  const isWanted = ({ serviceName, profileTypeId }: Outlier): boolean =>
+    typeIds.has(serviceName) && (!type || isEquivalentType(profileTypeId, typeIds.get(serviceName)!));
+  return { ...report, outliers: report.outliers.filter(isWanted) };
+}
+
+/** Describes the first `limit` outliers, and says what is missing. */
+export function outlierNotes(
+  { outliers, comparedFromMs }: OutlierReport,
+  { toMs }: TimeRange,
+  limit: number,
+): Block[] {
+  const blocks = outliers.slice(0, limit).map((outlier): Block => {
+    const { headline, detail } = describeOutlier(outlier, toMs);
+    return { ...paragraph(detail), headline: text`${value(outlier.serviceName)}: ${sentence(headline)}` };
+  });
+  if (outliers.length > limit)
+    blocks.push(paragraph(`${outliers.length - limit} more instances depart from their peers.`, "quiet"));
+  if (comparedFromMs > 0) blocks.push(paragraph(describeComparedTime(comparedFromMs, toMs), "quiet"));
+  return blocks;
 }
 
 function eventsOf({ events, profileTypeId }: ServiceChanges): TypedEvent[] {

@@ -19,7 +19,7 @@ import {
   type Report,
   type Text,
 } from "./report.ts";
-import { NoDataError, InvalidQueryError, quote, suggest, estimateCaveat } from "./sources/no-data.ts";
+import { NoDataError, InvalidQueryError, quote, suggest, estimateCaveat } from "./sources/errors.ts";
 import { ServerSource } from "./sources/server-source.ts";
 import type { Source } from "./sources/source.ts";
 import { formatShare, plural } from "./text/numbers.ts";

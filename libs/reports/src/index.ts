@@ -24,7 +24,7 @@ export { Server, type ApiClient, type UiLocation } from "./server.ts";
 export { reportServices } from "./services.ts";
 export { coverageProblem, describeCoverage, parseCoverage, type Coverage } from "./sources/coverage.ts";
 export { FileSource, totalOf, type LocalFile } from "./sources/file-source.ts";
-export { NoDataError, InvalidQueryError, quote } from "./sources/no-data.ts";
+export { NoDataError, InvalidQueryError, quote } from "./sources/errors.ts";
 export { selectorFor, ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 export type { Sides, Source } from "./sources/source.ts";
 export { TYPE_NAMES } from "./sources/type-names.ts";

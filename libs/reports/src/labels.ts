@@ -1,5 +1,5 @@
 import { paragraph, table, value, type Block, type Report, type Text } from "./report.ts";
-import { NoDataError, quote, quoteIfNeeded, suggest } from "./sources/no-data.ts";
+import { NoDataError, quote, quoteIfNeeded, suggest } from "./sources/errors.ts";
 import type { LabelAmount, LabelBreakdown, Source } from "./sources/source.ts";
 import { NO_VALUE } from "./text/names.ts";
 import { formatShare } from "./text/numbers.ts";

@@ -7,7 +7,7 @@ import { RecordingRuleSchema, RecordingRulesService, type RecordingRule } from "
 import { findFunction } from "./function-detail.ts";
 import { paragraph, table, text, value, type Report } from "./report.ts";
 import type { Server } from "./server.ts";
-import { NoDataError, quote } from "./sources/no-data.ts";
+import { NoDataError, quote } from "./sources/errors.ts";
 import { selectorFor, ServerSource, type Selection } from "./sources/server-source.ts";
 import type { Json } from "./text/api.ts";
 import {

@@ -3,18 +3,19 @@ import { isCodeChange } from "@hearth/findings/verdicts";
 
 import {
   fetchFleet,
+  fetchOutliers,
   isCurrentRegression,
+  outlierNotes,
   pendingNote,
   sourcesNote,
   typeOf,
   type FleetQuery,
   type TypedEvent,
 } from "./fleet.ts";
-import { fetchOutliers, outlierNotes } from "./outliers.ts";
 import { describePeriod } from "./period.ts";
 import { paragraph, table, text, value, type Report, type Row, type Text } from "./report.ts";
 import type { Server } from "./server.ts";
-import { NoDataError, quote, suggest } from "./sources/no-data.ts";
+import { NoDataError, quote, suggest } from "./sources/errors.ts";
 import { nameTypes } from "./sources/type-names.ts";
 import { describeEvent } from "./text/events.ts";
 import { formatChange, plural } from "./text/numbers.ts";

@@ -12,7 +12,7 @@ import {
   type Report,
   type Text,
 } from "./report.ts";
-import { NoDataError, quote, estimateCaveat } from "./sources/no-data.ts";
+import { NoDataError, quote, estimateCaveat } from "./sources/errors.ts";
 import type { Source } from "./sources/source.ts";
 import { withoutIdleRows } from "./text/idle.ts";
 import { formatShare } from "./text/numbers.ts";

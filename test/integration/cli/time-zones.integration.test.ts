@@ -6,7 +6,7 @@ import { expect, it } from "@jest/globals";
 /** Jest cannot change its own time zone, so another process formats the range. */
 const SCRIPT = `
   import { describePeriod } from "./libs/reports/src/period.ts";
-  import { timeTicks } from "./ui/src/chart/ticks.ts";
+  import { timeTicks } from "./ui/src/chart/axes.ts";
   import { editableTime, portableTime } from "./ui/src/controls/edited-time.ts";
 
   const [fromMs, toMs] = process.argv.slice(1).map(Date.parse);

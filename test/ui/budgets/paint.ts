@@ -4,9 +4,9 @@ import { CallTreeBuilder } from "@hearth/analysis/testing";
 
 import { LIGHT } from "../../../ui/src/flame/colors.ts";
 import { frameTree, ROOT, type FrameTree } from "../../../ui/src/flame/frame-tree.ts";
-import { FunctionStyles } from "../../../ui/src/flame/function-styles.ts";
 import { layOut } from "../../../ui/src/flame/layout.ts";
 import { FONT, paint } from "../../../ui/src/flame/paint.ts";
+import { FunctionStyles } from "../../../ui/src/flame/scene.ts";
 
 const ROWS = 45;
 const RUNS = 41;

@@ -6,8 +6,13 @@ import { CPU_TYPE_ID, isEquivalentType, profileType } from "@hearth/reports/text
 import { locationOf, shortVersion, statementOf, verdictLabel } from "@hearth/reports/text/verdicts";
 
 import { buildOverview, describeServices, type Overview } from "../services/overview.ts";
-import { sortRows, withFindings } from "../services/service-rows.ts";
-import { summarizeChange, summarizeLevel, summarizeRegressions } from "../services/summary.ts";
+import {
+  sortRows,
+  summarizeChange,
+  summarizeLevel,
+  summarizeRegressions,
+  withFindings,
+} from "../services/service-rows.ts";
 
 const CPU = profileType(CPU_TYPE_ID);
 const NODE_CPU_ID = "process_cpu:cpu:nanoseconds:wall:nanoseconds";

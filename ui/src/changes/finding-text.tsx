@@ -2,10 +2,11 @@ import { parseFunctionName } from "@hearth/analysis";
 import type { Finding, FindingCause } from "@hearth/findings";
 import type { Params } from "@hearth/reports/text/address";
 import { typeParam } from "@hearth/reports/text/profile-types";
-import { reportsOnlyFirstLine, locationOf, shortVersion } from "@hearth/reports/text/verdicts";
+import { locationOf, reportsOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 
 import { linkTo, linkWith } from "../address/router.ts";
+import type { FindingsQuery } from "./use-changes.ts";
 
 /** Shows text in which backticks enclose the names of functions. */
 export function Sentence({ text }: { readonly text: string }): VNode {
@@ -22,13 +23,6 @@ export function Sentence({ text }: { readonly text: string }): VNode {
         )}
     </>
   );
-}
-
-/** Prevents a line break within an interval such as "19–38%". */
-function keepRanges(text: string): (string | VNode)[] {
-  return text
-    .split(/(?<!\d)(\d+–\d+%)/u)
-    .map((part, index) => (index % 2 === 0 ? part : <span class="num">{part}</span>));
 }
 
 interface LineLinkProps {
@@ -78,4 +72,35 @@ export function CommitsLink({ finding }: { readonly finding: Finding | undefined
       </a>
     </>
   );
+}
+
+/** Says that the checks for regressions are still running, or why they have failed. */
+export function CheckStatus({ queries }: { readonly queries: readonly FindingsQuery<unknown>[] }): VNode {
+  const failed = queries.find(({ error, checkError }) => error ?? checkError);
+  const isChecking = queries.some((query) => query.isChecking);
+  return (
+    <p
+      class="check-status"
+      role="status"
+      aria-busy={isChecking || queries.some(({ isLoading }) => isLoading)}
+    >
+      {failed ? (
+        <span class="bad">
+          Changes could not be checked: {(failed.error ?? failed.checkError)?.message}{" "}
+          <button class="link" onClick={failed.retry}>
+            Try again
+          </button>
+        </span>
+      ) : (
+        isChecking && <span class="quiet">Checking for regressions…</span>
+      )}
+    </p>
+  );
+}
+
+/** Prevents a line break within an interval such as "19–38%". */
+function keepRanges(text: string): (string | VNode)[] {
+  return text
+    .split(/(?<!\d)(\d+–\d+%)/u)
+    .map((part, index) => (index % 2 === 0 ? part : <span class="num">{part}</span>));
 }

@@ -1,12 +1,14 @@
-import type { ServiceChanges } from "@hearth/findings";
+import type { OutlierReport, ServiceChanges } from "@hearth/findings";
 import { kindOf } from "@hearth/findings/checked-types";
-import { fetchFilteredChanges } from "@hearth/reports/text/filtered-changes";
-import { profileType, type ProfileType } from "@hearth/reports/text/profile-types";
+import { fetchFilteredChanges, scopeSelector } from "@hearth/reports/text/filtered-changes";
+import { isEquivalentType, profileType, type ProfileType } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
+import { useRef } from "preact/hooks";
 
 import { analysis } from "../api/client.ts";
+import { pendingLoads, useQuery, type Query } from "../api/use-query.ts";
+import { useStore } from "../browser/store.ts";
 import type { OtherFinding } from "./other-findings.ts";
-import { useFindingsQuery, type FindingsQuery } from "./use-checked.ts";
 
 export interface Changes extends Partial<ServiceChanges> {
   readonly type: ProfileType;
@@ -16,6 +18,13 @@ export interface Changes extends Partial<ServiceChanges> {
 export interface OtherFindings {
   readonly findings: readonly OtherFinding[];
   readonly pendingChecks: number;
+}
+
+export interface FindingsQuery<T> extends Query<T> {
+  /** Whether `data` still lacks the verdicts (findings) of running checks for regressions. */
+  readonly isChecking: boolean;
+  /** Why the missing checks could not be run. `data` is still valid. */
+  readonly checkError: Error | undefined;
 }
 
 /** Loads the changes in a service's usage (events), within the label matchers in `filters`. */
@@ -70,4 +79,62 @@ export function useOtherFindings(scope: FindingScope | undefined): FindingsQuery
       return { findings, pendingChecks };
     },
   );
+}
+
+/** Loads the instances whose usage differs from their peers'. CPU views show heap outliers too. */
+export function useOutliers(scope: Omit<FindingScope, "typeIds"> | undefined): Query<OutlierReport> {
+  const { type, range, serviceName = "", filters = "" } = scope ?? {};
+  const request = {
+    labelSelector: scopeSelector({ serviceName, filters }),
+    start: range?.fromMs,
+    end: range?.toMs,
+  };
+  const query = useQuery(
+    scope && ["outliers", request],
+    (signal) => analysis("listOutliers", request, signal),
+    { isBackground: true },
+  );
+  if (!query.data || !type || type.isCpu) return query;
+  const outliers = query.data.outliers.filter(({ profileTypeId }) =>
+    isEquivalentType(profileTypeId, type.id),
+  );
+  return { ...query, data: { ...query.data, outliers } };
+}
+
+/**
+ * Like `useQuery`, for findings. It first loads the stored ones, which is fast. If some regression
+ * checks have not run yet, it has the server run them once the page has loaded.
+ */
+export function useFindingsQuery<T extends { readonly pendingChecks: number }>(
+  key: readonly [name: string, ...inputs: unknown[]] | undefined,
+  load: (skipChecks: boolean, signal: AbortSignal) => Promise<T>,
+): FindingsQuery<T> {
+  const stored = useQuery(key, (signal) => load(true, signal));
+  const isIncomplete = !stored.isLoading && (stored.data?.pendingChecks ?? 0) > 0;
+  // Wait for the page's other queries, because the checks are expensive and would delay them.
+  const checkedFor = useRef<T | undefined>(undefined);
+  if (useStore(pendingLoads).length === 0) checkedFor.current = stored.data;
+  const isWaiting = isIncomplete && checkedFor.current !== stored.data;
+  const checked = useQuery(
+    key && isIncomplete && !isWaiting ? [...key, "checked"] : undefined,
+    async (signal) => {
+      // One request runs only so many checks. Repeat it for as long as that makes progress.
+      for (let pending = Infinity; ;) {
+        const result = await load(false, signal);
+        if (result.pendingChecks === 0 || result.pendingChecks >= pending) return result;
+        pending = result.pendingChecks;
+      }
+    },
+    { isBackground: true },
+  );
+  // While a new key is loading, the most complete result of the old key stays on screen.
+  const latest = useRef<T | undefined>(undefined);
+  if (!stored.isLoading) latest.current = (!checked.isLoading && checked.data) || stored.data;
+  return {
+    ...stored,
+    data: latest.current,
+    isChecking: isWaiting || checked.isLoading,
+    checkError: checked.error,
+    retry: checked.error ? checked.retry : stored.retry,
+  };
 }

@@ -5,7 +5,7 @@ import { profileType } from "@hearth/reports/text/profile-types";
 
 import { querier } from "../api/client.ts";
 import { selectionFields, type Selection } from "../selection/selection.ts";
-import { gridFor } from "./grid.ts";
+import { gridFor } from "./axes.ts";
 import {
   blankPartialEnds,
   dropIncompleteSteps,

@@ -1,20 +1,20 @@
+import type { TimeGrid } from "@hearth/analysis";
 import { formatShare } from "@hearth/reports/text/numbers";
 import type { ProfileType } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 import { formatRange } from "@hearth/reports/text/times";
-import type { VNode } from "preact";
-import { useRef } from "preact/hooks";
+import type { ComponentChildren, DOMAttributes, VNode } from "preact";
+import { useRef, useState } from "preact/hooks";
 
 import { useSize } from "../browser/layout.ts";
 import { Store, useStore } from "../browser/store.ts";
+import type { Point } from "../controls/placement.ts";
 import { Tooltip } from "../controls/tooltip.tsx";
 import { useNow } from "../time/use-time-range.ts";
-import { Band, Gaps, Markers, TimeAxis, type Marker } from "./annotations.tsx";
-import { rangeOfSteps } from "./grid.ts";
+import { fractionAt, rangeOfSteps, timeTicks, trimZeros, valueTicks } from "./axes.ts";
 import { areaPath, linePath, maxOf } from "./paths.ts";
-import { stack, type ChartData, type Layer, type Series } from "./series.ts";
-import { trimZeros, valueTicks } from "./ticks.ts";
-import { useBrush } from "./use-brush.ts";
+import { gapsOf, stack, type ChartData, type Layer, type Series } from "./series.ts";
+
 import "./time-chart.css";
 
 export interface TimeChartProps {
@@ -27,6 +27,37 @@ export interface TimeChartProps {
 
 /** The name of the series whose legend entry is under the pointer. */
 export const hoveredSeries = new Store("");
+
+interface Cursor {
+  readonly step: number;
+  /** The step at which the selection began. It is undefined unless the user is selecting. */
+  readonly anchor: number | undefined;
+  /** The position of the tooltip. */
+  readonly at: Point;
+}
+
+interface Brush {
+  readonly cursor: Cursor | undefined;
+  readonly handlers: DOMAttributes<HTMLDivElement>;
+}
+
+const KEY_STEPS: Readonly<Record<string, number>> = {
+  ArrowLeft: -1,
+  ArrowRight: 1,
+  PageUp: -10,
+  PageDown: 10,
+  Home: -Infinity,
+  End: Infinity,
+};
+
+interface Marker {
+  readonly timeMs: number;
+  readonly label: string;
+}
+
+/** The width that a short label needs, in pixels. */
+const LABEL_WIDTH = 74;
+const CHARACTER_WIDTH = 6.5;
 
 /** Draws levels (values per second, or a gauge's means) over time, as lines or stacked areas. */
 export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartProps): VNode {
@@ -142,4 +173,133 @@ function StepValues({
       )}
     </div>
   );
+}
+
+/**
+ * Lets the user point at steps and select a window, with a pointer or the keyboard.
+ *
+ * @param hasWindow - if true, a plain click clears the window. Otherwise, it selects one step.
+ * @param onSelect - receives the window, or undefined if the user clears it.
+ */
+function useBrush(
+  grid: TimeGrid,
+  hasWindow: boolean,
+  onSelect: (window: TimeRange | undefined) => void,
+): Brush {
+  const [cursor, setCursor] = useState<Cursor | undefined>(undefined);
+  const lastStep = grid.stepCount - 1;
+  const clamp = (step: number): number => Math.max(0, Math.min(lastStep, step));
+  const clear = (): void => setCursor(undefined);
+  const finish = (window?: TimeRange): void => {
+    clear();
+    onSelect(window);
+  };
+  const follow = (event: PointerEvent, isStart: boolean): void => {
+    const { left, width } = (event.currentTarget as Element).getBoundingClientRect();
+    const step = clamp(Math.floor(((event.clientX - left) / width) * grid.stepCount));
+    setCursor({ step, anchor: isStart ? step : cursor?.anchor, at: { x: event.clientX, y: event.clientY } });
+  };
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const offset = event.altKey || event.metaKey ? undefined : KEY_STEPS[event.key];
+    const current = cursor?.step ?? lastStep;
+    const anchor = cursor?.anchor ?? current;
+    if (event.key === "Escape") finish();
+    else if (event.key === "Enter") finish(rangeOfSteps(grid, anchor, current));
+    else if (offset === undefined) return;
+    else {
+      const { left, width, bottom } = (event.currentTarget as Element).getBoundingClientRect();
+      const step = clamp(current + offset);
+      setCursor({
+        step,
+        anchor: event.shiftKey ? anchor : undefined,
+        at: { x: left + (width * step) / grid.stepCount, y: bottom },
+      });
+    }
+    event.preventDefault();
+  };
+  const handlers: Brush["handlers"] = {
+    onPointerDown(event) {
+      if (event.button !== 0) return;
+      event.currentTarget.setPointerCapture(event.pointerId);
+      follow(event, true);
+    },
+    onPointerMove: (event) => follow(event, false),
+    onPointerUp() {
+      if (cursor?.anchor === undefined) return;
+      const clears = hasWindow && cursor.anchor === cursor.step;
+      finish(clears ? undefined : rangeOfSteps(grid, cursor.anchor, cursor.step));
+    },
+    onPointerLeave: clear,
+    onBlur: clear,
+    onKeyDown,
+  };
+  return { cursor, handlers };
+}
+
+interface AnnotationProps {
+  readonly chart: ChartData;
+  /** The chart's width in pixels. */
+  readonly width: number;
+}
+
+interface BandProps {
+  readonly class: string;
+  readonly grid: TimeGrid;
+  readonly range: TimeRange;
+  readonly children?: ComponentChildren;
+}
+
+/** Covers a time range over the full height of the chart. */
+function Band({ grid, range, ...rest }: BandProps): VNode {
+  const left = `${fractionAt(grid, range.fromMs) * 100}%`;
+  const right = `${100 - fractionAt(grid, range.toMs) * 100}%`;
+  return <div {...rest} style={{ inset: `0 ${right} 0 ${left}` }} />;
+}
+
+function Gaps({ chart, width }: AnnotationProps): VNode[] {
+  const { grid } = chart;
+  return gapsOf(chart).map(({ start, end }) => (
+    <Band class="chart-gap" grid={grid} range={rangeOfSteps(grid, start, end - 1)}>
+      {((end - start) / grid.stepCount) * width > LABEL_WIDTH && <span>No profiles</span>}
+    </Band>
+  ));
+}
+
+function TimeAxis({ chart: { grid }, width }: AnnotationProps): VNode[] {
+  return timeTicks(rangeOfSteps(grid, 0, grid.stepCount - 1), width / LABEL_WIDTH)
+    .map(({ timeMs, label }) => ({ x: Math.round(fractionAt(grid, timeMs) * width), label }))
+    .filter(({ x }) => Math.min(x, width - x) > LABEL_WIDTH / 4)
+    .map(({ x, label }) => (
+      <span class="chart-time" style={{ left: `${x}px` }}>
+        {label}
+      </span>
+    ));
+}
+
+/** Draws a line for each marker. Where labels would overlap, the newest one is shown. */
+function Markers({
+  chart: { grid },
+  width,
+  markers,
+}: AnnotationProps & { readonly markers: readonly Marker[] }): VNode[] {
+  let freeWidth = Infinity;
+  return markers
+    .filter(({ timeMs }) => timeMs >= grid.startMs)
+    .sort((a, b) => b.timeMs - a.timeMs)
+    .map(({ timeMs, label }) => {
+      const x = Math.round(fractionAt(grid, timeMs) * width);
+      const labelWidth = Math.min(width / 2, label.length * CHARACTER_WIDTH);
+      const left = Math.min(x, width - labelWidth);
+      const fits = left + labelWidth < freeWidth;
+      if (fits) freeWidth = left;
+      return (
+        <div class="chart-marker" style={{ left: `${x}px` }}>
+          {fits && (
+            <b class="cut" style={{ left: `${left - x - 2}px`, width: `${labelWidth}px` }}>
+              {label}
+            </b>
+          )}
+        </div>
+      );
+    });
 }

@@ -1,5 +1,7 @@
+import type { Comparison } from "@hearth/findings";
 import { hasFilter, selectorOf } from "@hearth/reports/text/filters";
-import { sortTypeIds, typeParam } from "@hearth/reports/text/profile-types";
+import { profileType, sortTypeIds, typeParam } from "@hearth/reports/text/profile-types";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 import { formatTime } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
@@ -8,20 +10,26 @@ import { linkTo, linkWith, navigate, setParams, useAddress } from "../address/ro
 import { analysis, fetchLabelSets } from "../api/client.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { useChanges, type Changes } from "../changes/use-changes.ts";
+import { fetchChart } from "../chart/fetch-chart.ts";
+import { TimeChart } from "../chart/time-chart.tsx";
 import { FilterChips } from "../controls/filter-chips.tsx";
 import { IconButton } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { EmptyState } from "../controls/pane.tsx";
 import { TimePicker } from "../controls/time-picker.tsx";
 import { TypePicker, useTypeFallback } from "../controls/type-picker.tsx";
+import { ALL_ROWS, type Table } from "../export/csv.ts";
+import { ExportMenu } from "../export/export-menu.tsx";
+import { SelectionExports } from "../export/on-demand-exports.ts";
+import { comparisonSource } from "../profile/source.ts";
 import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
+import { describeSelection } from "../selection/selection.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
-import { CompareExport } from "./compare-export.tsx";
 import { ComparisonPane } from "./comparison-pane.tsx";
 import { PairList } from "./pair-list.tsx";
 import { pairOfRelease, releasePair, timePairs, type Pair } from "./pairs.ts";
-import { SideChart } from "./side-chart.tsx";
 import { useEarliestMs, useSides, type Side, type Sides } from "./use-sides.ts";
+
 import "./compare.css";
 
 interface Choices {
@@ -29,6 +37,9 @@ interface Choices {
   readonly changes: Changes | undefined;
   readonly isLoading: boolean;
 }
+
+/** The usual time between profiles. This chart only serves to pick a time, so a guess will do. */
+const INTERVAL_MS = 15_000;
 
 export function CompareView(): VNode {
   const service = useAddress().get("service");
@@ -185,4 +196,94 @@ function useChoices(service: string, { a, b }: Sides): Choices {
     changes: changes.data,
     isLoading: isLoading || changes.isLoading || changes.isChecking,
   };
+}
+
+/** Charts one of the two compared selections. Dragging over the chart changes its time range. */
+function SideChart({ side }: { readonly side: Side }): VNode {
+  const { key, name, problem, selection } = side;
+  const nowMs = useNow();
+  const charted = { ...selection, ...chartedRange(selection, useTimeRange()) };
+  const { data } = useQuery(problem ? undefined : ["side chart", charted], async (signal) => ({
+    chart: await fetchChart(
+      { selection: charted, splitBy: "", intervalMs: INTERVAL_MS, ratesFromMs: 0, nowMs },
+      signal,
+    ),
+    type: profileType(charted.typeId),
+  }));
+  const choose = (window: TimeRange | undefined): void =>
+    window && setParams({ [`${key}from`]: window.fromMs, [`${key}to`]: window.toMs });
+  return (
+    <div class="side-chart" title={`Drag to choose the time of ${name}`}>
+      {data && <TimeChart {...data} markers={[]} window={selection} onSelect={choose} />}
+    </div>
+  );
+}
+
+/**
+ * Returns the page's range, so that the chart stays still while the user drags. To reach a side
+ * outside of it, the range is shifted by multiples of its length.
+ */
+function chartedRange(side: TimeRange, page: TimeRange): TimeRange {
+  const lengthMs = page.toMs - page.fromMs;
+  if (side.toMs - side.fromMs >= lengthMs) return { fromMs: side.fromMs, toMs: side.toMs };
+  const shiftMs = lengthMs * Math.floor(((side.fromMs + side.toMs) / 2 - page.fromMs) / lengthMs);
+  return { fromMs: page.fromMs + shiftMs, toMs: page.toMs + shiftMs };
+}
+
+function CompareExport({
+  service,
+  sides: { a, b },
+}: {
+  readonly service: string;
+  readonly sides: Sides;
+}): VNode {
+  const { load } = comparisonSource(a.selection, b.selection);
+  const { unit } = profileType(a.selection.typeId);
+  return (
+    <ExportMenu
+      name={`${service}-comparison`}
+      graphTitle={`A: ${describeSelection(a.selection)}\nB: ${describeSelection(b.selection)}`}
+      loadTable={async (signal) => comparisonTable(await load(ALL_ROWS, signal), unit)}
+    >
+      <div class="export-columns">
+        {[a, b].map(({ key, name, selection }) => (
+          <div key={key} role="group" aria-label={`Side ${name}`}>
+            <b aria-hidden="true">Side {name}</b>
+            <SelectionExports name={`${service}-${key}`} selection={selection} />
+          </div>
+        ))}
+      </div>
+    </ExportMenu>
+  );
+}
+
+function comparisonTable({ functions }: Comparison, unit: string): Table {
+  return [
+    [
+      "function",
+      "owner",
+      "self_a",
+      "self_b",
+      "total_a",
+      "total_b",
+      "unit",
+      "same_work_change",
+      "same_work_change_low",
+      "same_work_change_high",
+      "is_significant",
+    ],
+    ...functions.map((row) => [
+      row.name,
+      row.owner,
+      row.selfA,
+      row.selfB,
+      row.totalA,
+      row.totalB,
+      unit,
+      row.sameWorkChange,
+      row.sameWorkChangeLow,
+      row.sameWorkChangeHigh,
+      String(row.isSignificant),
+    ]),
+  ];
 }

@@ -1,4 +1,4 @@
-import type { Comparison } from "@hearth/findings";
+import type { Comparison, Finding } from "@hearth/findings";
 import { evaluationOf } from "@hearth/findings/verdicts";
 import { scalingOf } from "@hearth/reports/text/comparison";
 import { formatFilters } from "@hearth/reports/text/filters";
@@ -10,23 +10,23 @@ import { useRef } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
 import type { Changes } from "../changes/use-changes.ts";
+import { onDemand } from "../controls/on-demand.tsx";
 import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
-import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { GraphPane } from "../profile/graph-pane.tsx";
-import { comparisonSource } from "../profile/server-source.ts";
+import { ChoiceButtons } from "../profile/list-controls.tsx";
+import { comparisonSource } from "../profile/source.ts";
 import { RemoveStackFilters } from "../profile/stack-filter-controls.tsx";
 import { useAnalysis, useSearch, type Analysis } from "../profile/use-analysis.ts";
 import { useNow } from "../time/use-time-range.ts";
-import { CallList } from "./call-list.tsx";
-import { ComparedFunctions } from "./compared-functions.tsx";
-import { ComparedLines } from "./compared-lines.tsx";
-import { Findings } from "./findings.tsx";
-import { ReleaseNote } from "./release-note.tsx";
+import { CallList, ComparedFunctions } from "./compared-functions.tsx";
+import { Findings, ReleaseNote } from "./findings.tsx";
 import { useEarliestMs, type Side, type Sides } from "./use-sides.ts";
 
 const NORMALIZATIONS = { rate: "Totals", share: "Shares" };
 const LISTS = { calls: "What changed", own: "Your functions", all: "All functions" };
+
+const Lines = onDemand(async () => (await import("../lines/lines.tsx")).Lines);
 
 export function ComparisonPane({
   sides,
@@ -168,5 +168,35 @@ function EmptySide({ side, result }: { readonly side: Side; readonly result: Com
         </button>
       )}
     </EmptyState>
+  );
+}
+
+interface ComparedLinesProps {
+  readonly sides: Sides;
+  readonly finding: Finding | undefined;
+}
+
+/** Shows the selected function's lines for each side. The `line` parameter refers to B. */
+function ComparedLines({ sides: { a, b }, finding }: ComparedLinesProps): VNode {
+  const { get } = useAddress();
+  const functionName = get("fn");
+  return (
+    <div class="compared-lines">
+      {[a, b].map(({ key, name, filters, selection }) => (
+        <section key={key} class="fill" aria-label={`Lines of ${name}`}>
+          <h2 class="cut">
+            <b class={key === "a" ? "less" : "more"}>{name}</b> {formatFilters(filters)}
+          </h2>
+          <Lines
+            selection={selection}
+            functionName={functionName}
+            line={key === "b" ? Number(get("line")) : undefined}
+            version={get("version")}
+            events={key === "b" && finding ? [{ finding }] : undefined}
+            isSecondary={key === "a"}
+          />
+        </section>
+      ))}
+    </div>
   );
 }

@@ -1,12 +1,27 @@
-import type { Comparison, Finding } from "@hearth/findings";
-import { isCodeChange, evaluationOf } from "@hearth/findings/verdicts";
+import type { Comparison, Finding, Release } from "@hearth/findings";
+import { evaluationOf, isCodeChange } from "@hearth/findings/verdicts";
+import { sidesOfRelease } from "@hearth/reports/text/events";
+import { addFilter, equals, formatFilters, hasFilter } from "@hearth/reports/text/filters";
 import { formatChange } from "@hearth/reports/text/numbers";
 import type { ProfileType } from "@hearth/reports/text/profile-types";
-import { splitStatement, statementOf, toneOf } from "@hearth/reports/text/verdicts";
+import { formatTime } from "@hearth/reports/text/times";
+import {
+  shortVersion,
+  splitStatement,
+  statementOf,
+  toneOf,
+  verdictLabel,
+} from "@hearth/reports/text/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
+import { linkWith, useAddress } from "../address/router.ts";
+import { analysis } from "../api/client.ts";
+import { useQuery } from "../api/use-query.ts";
 import { CommitsLink, Sentence, SourceLink } from "../changes/finding-text.tsx";
-import type { Sides } from "./use-sides.ts";
+import type { Changes } from "../changes/use-changes.ts";
+import { analysisFields } from "../selection/selection.ts";
+import { useNow, useTimeRange } from "../time/use-time-range.ts";
+import type { Side, Sides } from "./use-sides.ts";
 
 export interface FindingsProps {
   readonly result: Comparison;
@@ -40,6 +55,21 @@ export function Findings({ children, ...props }: FindingsProps): VNode {
   );
 }
 
+interface NoteProps {
+  readonly sides: Sides;
+  readonly changes: Changes;
+}
+
+/** Explains why the verdict may differ from the one that other screens show for a release. */
+export function ReleaseNote(props: NoteProps): VNode {
+  return (
+    <>
+      <CheckedRelease {...props} />
+      <MixedReleases {...props} />
+    </>
+  );
+}
+
 function Evaluation({ result, finding, type }: Omit<FindingsProps, "children">): VNode {
   const { headline, detail } = statementOf(finding);
   const cause = isCodeChange(finding) && finding.causes[0];
@@ -65,4 +95,77 @@ function Evaluation({ result, finding, type }: Omit<FindingsProps, "children">):
       </details>
     </div>
   );
+}
+
+/** Links to the server's check of a release, if the sides compare that release in another way. */
+function CheckedRelease({ sides: { a, b }, changes }: NoteProps): VNode | null {
+  const { get } = useAddress();
+  const range = useTimeRange();
+  const release = changes.releases?.findLast(
+    ({ label, previousVersion, version }) =>
+      hasFilter(a.filters, equals(label, previousVersion)) && hasFilter(b.filters, equals(label, version)),
+  );
+  if (!release?.finding?.a) return null;
+  const checked = sidesOfRelease(release, range);
+  if (Object.entries(checked).every(([name, value]) => get(name) === String(value))) return null;
+  return (
+    <p class="caveat">
+      Hearth checked {shortVersion(release.version)} with other times or filters:{" "}
+      <a class="link" href={linkWith(checked)}>
+        {verdictLabel(release.finding)}
+      </a>
+      .
+    </p>
+  );
+}
+
+/** Warns if a release was rolled out during A or B, which then mixes the old and new versions. */
+function MixedReleases({ sides: { a, b }, changes }: NoteProps): VNode | null {
+  const nowMs = useNow();
+  const range = useTimeRange();
+  const suspects = [b, a].flatMap((side) => {
+    const { filters, selection } = side;
+    const release = changes.releases?.findLast(
+      ({ label, timeMs }) =>
+        timeMs > selection.fromMs && timeMs < selection.toMs && !filters.some((each) => each.name === label),
+    );
+    return release ? { side, release } : [];
+  });
+  const { data: mixed, isLoading } = useQuery(["mixed sides", suspects], async (signal) => {
+    const results = await Promise.all(
+      suspects.map(({ side, release }) => hasBothVersions(side, release, signal)),
+    );
+    return suspects.filter((_, index) => results[index]);
+  });
+  if (isLoading) return <div aria-busy="true" />;
+  if (!mixed?.[0]) return null;
+  const { side, release } = mixed[0];
+  const { label, previousVersion, version, timeMs } = release;
+  const [older, newer] = [previousVersion, version].map((value) =>
+    formatFilters(addFilter(side.filters, equals(label, value))),
+  );
+  const sides = { ...sidesOfRelease(release, range), ...(side.filters.length > 0 && { a: older, b: newer }) };
+  return (
+    <p class="caveat">
+      {side.name} mixes two releases, because {shortVersion(version)} arrived at {formatTime(timeMs, nowMs)}.
+      For the full effect,{" "}
+      <a class="link" href={linkWith(sides)}>
+        compare {shortVersion(previousVersion)} with {shortVersion(version)}
+      </a>
+      .
+    </p>
+  );
+}
+
+/** Tells whether a side has a release and its predecessor. A single pod usually has only one. */
+async function hasBothVersions(
+  { filters, selection }: Side,
+  release: Release,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (filters.length === 0) return true;
+  const { filter: _, ...request } = analysisFields(selection);
+  const { labels } = await analysis("getLabelTotals", request, signal);
+  const values = labels.find(({ name }) => name === release.label)?.values.map(({ value }) => value) ?? [];
+  return values.includes(release.previousVersion) && values.includes(release.version);
 }

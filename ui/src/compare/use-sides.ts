@@ -5,8 +5,7 @@ import { rangeProblem, resolveRange, type RangeText } from "@hearth/reports/text
 import { useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
-import type { Selection } from "../selection/selection.ts";
-import { stackFilterOf } from "../selection/stack-filters.ts";
+import { stackFilterOf, type Selection } from "../selection/selection.ts";
 import { useNow, useRangeText } from "../time/use-time-range.ts";
 
 /** One of the two selections of profiles that are compared. A is the baseline. */

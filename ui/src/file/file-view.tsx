@@ -1,22 +1,31 @@
-import type { FileFormat } from "@hearth/formats/table";
+import { FILE_FORMATS, FORMATS, listDetectedFormats, type FileFormat } from "@hearth/formats/table";
 import { typesOfFile } from "@hearth/reports/text/file-types";
+import { capitalize } from "@hearth/reports/text/names";
 import { formatBytes } from "@hearth/reports/text/numbers";
 import { formatterFor } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
-import { useEffect } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
 import { useStore } from "../browser/store.ts";
+import { Icon } from "../controls/icon.tsx";
+import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
+import { ALL_ROWS, functionTable } from "../export/csv.ts";
 import { ExportMenu, StackExports } from "../export/export-menu.tsx";
-import { ALL_ROWS, functionTable } from "../export/tables.ts";
 import type { TaskResult } from "../local-profile/profile-worker.ts";
 import { useOwnCodePrefixes } from "../own-code/own-code-prefixes.ts";
 import { ProfilePanel } from "../profile/profile-panel.tsx";
 import type { SourceOptions } from "../profile/source.ts";
-import { DropZone, FileButton } from "./drop-zone.tsx";
+import { isDraggingFile } from "./dropped-files.ts";
 import { currentFile, openFile, type OpenFile } from "./open-file.ts";
+
 import "./file.css";
+
+const INVITATION = `${listDetectedFormats()}, gzipped or not. The file stays in this browser.`;
+
+/** The formats that cannot always be recognized by their content. */
+const UNDETECTABLE = FILE_FORMATS.filter((format) => FORMATS[format].isDetected !== "always");
 
 interface FileProfileProps extends OpenFile {
   readonly content: TaskResult<"open">;
@@ -81,4 +90,51 @@ function FileProfile({ id, file, worker, content, prefixes }: FileProfileProps):
       <ProfilePanel source={{ key: ["file", id, index, prefixes], load }} format={formatterFor(unit)} />
     </>
   );
+}
+
+/** Asks for a file, and shows the state of a file that is being read or is unreadable. */
+function DropZone({ opened }: { readonly opened: OpenFile | undefined }): VNode {
+  const hasFailed = opened?.problem !== undefined;
+  const status =
+    opened && (hasFailed ? `${opened.file.name} could not be read` : `Reading ${opened.file.name}…`);
+  return (
+    <div class={useStore(isDraggingFile) ? "drop-zone over" : "drop-zone"} aria-busy={opened && !hasFailed}>
+      <Icon name="file" />
+      <div role="status">
+        <h1>{status ?? "Drop a profile here"}</h1>
+        <p>{opened?.problem ?? INVITATION}</p>
+      </div>
+      <div class="drop-actions">
+        <FileButton class="button main" label="Choose a file" />
+        {hasFailed && (
+          <MenuButton label="Read as another format" hasChevron button="Read as">
+            {UNDETECTABLE.map((format) => (
+              <MenuItem key={format} onSelect={() => void openFile(opened.file, format)}>
+                {capitalize(FORMATS[format].title)}
+              </MenuItem>
+            ))}
+          </MenuButton>
+        )}
+      </div>
+    </div>
+  );
+}
+
+function FileButton({ class: className, label }: { readonly class: string; readonly label: string }): VNode {
+  const input = useRef<HTMLInputElement>(null);
+  return (
+    <>
+      <button class={className} onClick={() => input.current?.click()}>
+        {label}
+      </button>
+      <input ref={input} type="file" hidden onChange={(event) => openChosen(event.currentTarget)} />
+    </>
+  );
+}
+
+function openChosen(input: HTMLInputElement): void {
+  const file = input.files?.[0];
+  if (file) void openFile(file);
+  // Reset the input, so that choosing the same file again still fires a `change` event.
+  input.value = "";
 }

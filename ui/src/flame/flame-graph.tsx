@@ -1,19 +1,43 @@
 import type { Format } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
-import { useSize } from "../browser/layout.ts";
-import { FlameCanvas } from "./flame-canvas.tsx";
-import { type FrameActions, FlameControls } from "./flame-controls.tsx";
-import { isOther, ROOT } from "./frame-tree.ts";
-import { widestBar } from "./layout.ts";
-import { barTopPx, type Scene, sceneHeightPx } from "./scene.ts";
-import { type SceneInputs, useScene } from "./use-scene.ts";
+import { useMediaQuery, useSize } from "../browser/layout.ts";
+import { useStore } from "../browser/store.ts";
+import { FlameControls, type FrameActions } from "./flame-controls.tsx";
+import { isOther, nameOf, ROOT, searchTest, type FrameTree } from "./frame-tree.ts";
+import { layOut, widestBar } from "./layout.ts";
+import { usePalette } from "./origin-swatch.tsx";
+import { FONT, paint } from "./paint.ts";
+import {
+  barTopPx,
+  FunctionStyles,
+  hoveredInList,
+  sceneHeightPx,
+  visibleScenes,
+  type Scene,
+} from "./scene.ts";
+
 import "./flame-graph.css";
 
 const TITLES = { profile: "Flame graph", callers: "Callers", callees: "Callees" } as const;
 /** A bar counts as in view if this many rows fit below its top, so that its callees show too. */
 const CONTEXT_ROWS = 4;
+
+/** The layout width of a hidden graph, which measures 0 pixels but can still be exported. */
+const HIDDEN_WIDTH_PX = 1200;
+
+interface SceneInputs extends Pick<Scene, "rootLabel" | "rootTotal"> {
+  readonly tree: FrameTree;
+  readonly kind: "profile" | "callers" | "callees";
+  readonly focus: number;
+  readonly search: string;
+  /** The functions that explain a change, the most important first. They are never folded. */
+  readonly causes: readonly string[];
+}
+
+/** The canvas moves in steps of this many lines, so that most scroll events need no repaint. */
+const LINE_STEP = 8;
 
 export interface FlameGraphProps extends SceneInputs, FrameActions {
   readonly format: Format;
@@ -88,4 +112,78 @@ function wantedBar({ layout, isMatch }: Scene, causes: readonly string[]): numbe
   return causes
     .map((cause) => widestBar(layout, (name) => layout.tree.names[name] === cause))
     .find((bar) => bar !== undefined);
+}
+
+/** @param unfolded - the functions whose chains the user has unfolded. */
+function useScene(inputs: SceneInputs, widthPx: number, unfolded: ReadonlySet<string>): Scene {
+  const { tree, kind, focus, search, causes, rootLabel, rootTotal } = inputs;
+  const palette = usePalette();
+  const rowHeightPx = useMediaQuery("(pointer: coarse)") ? 26 : 20;
+  const hoveredName = useStore(hoveredInList);
+  const styles = useMemo(() => new FunctionStyles(tree, palette), [tree.names, palette]);
+  const isMatch = useMemo(() => searchTest(tree, search), [tree.names, search]);
+  const layout = useMemo(() => {
+    const kept = new Set([...unfolded, ...causes]);
+    const canFold = (frame: number): boolean =>
+      !kept.has(nameOf(tree, frame)) && !isMatch?.(tree.name[frame]!);
+    return layOut(tree, { widthPx: widthPx || HIDDEN_WIDTH_PX, focus, canFold });
+  }, [tree, focus, widthPx, unfolded, causes, isMatch]);
+  const scene = useMemo((): Scene => {
+    const isHovered =
+      hoveredName === undefined ? undefined : (name: number) => tree.names[name] === hoveredName;
+    return {
+      layout,
+      styles,
+      palette,
+      rowHeightPx,
+      growsUp: kind === "callers",
+      rootLabel,
+      rootTotal,
+      isMatch,
+      isHovered,
+    };
+  }, [layout, styles, rowHeightPx, rootLabel, rootTotal, isMatch, hoveredName]);
+  useLayoutEffect(() => {
+    visibleScenes.add(scene);
+    return () => void visibleScenes.delete(scene);
+  }, [scene]);
+  return scene;
+}
+
+interface FlameCanvasProps {
+  readonly scene: Scene;
+  readonly scrollTopPx: number;
+  readonly heightPx: number;
+}
+
+/** Paints only the rows in view. A canvas for thousands of rows would exceed browsers' limits. */
+function FlameCanvas({ scene, scrollTopPx, heightPx }: FlameCanvasProps): VNode {
+  const ref = useRef<HTMLCanvasElement>(null);
+  const { rowHeightPx } = scene;
+  const firstLine = Math.max(0, Math.floor(scrollTopPx / rowHeightPx / LINE_STEP) - 1) * LINE_STEP;
+  const remainingLines = Math.max(0, sceneHeightPx(scene) / rowHeightPx - firstLine);
+  const lineCount = Math.min(remainingLines, Math.ceil(heightPx / rowHeightPx) + 3 * LINE_STEP);
+  const hasFont = useFont();
+  useLayoutEffect(() => {
+    if (ref.current) paint(ref.current, scene, { firstLine, lineCount, pixelRatio: devicePixelRatio });
+  }, [scene, firstLine, lineCount, hasFont, devicePixelRatio]);
+  const style = {
+    top: `${firstLine * rowHeightPx}px`,
+    width: `${scene.layout.widthPx}px`,
+    height: `${lineCount * rowHeightPx}px`,
+  };
+  return <canvas ref={ref} style={style} />;
+}
+
+/**
+ * Returns true once the graph's font has loaded or failed to load. The caller must then repaint,
+ * because the browser does not redraw text on a canvas when a font arrives.
+ */
+function useFont(): boolean {
+  const [isSettled, setSettled] = useState(() => document.fonts.check(FONT));
+  useLayoutEffect(() => {
+    const settle = (): void => setSettled(true);
+    document.fonts.load(FONT).then(settle, settle);
+  }, []);
+  return isSettled;
 }

@@ -1,15 +1,36 @@
 import { describeEstimate, leastPrecise } from "@hearth/reports/text/estimates";
+import { formatShare } from "@hearth/reports/text/numbers";
 
 import { visibleCalls } from "../api/use-query.ts";
-import { layOutCaption } from "./caption.ts";
 import { hexColor } from "./colors.ts";
-import { paint, scratchContext, selectFont } from "./paint.ts";
-import { type Scene, sceneHeightPx } from "./scene.ts";
-import { svgDocument } from "./svg.ts";
-import { visibleScenes } from "./visible-scenes.ts";
+import { nameOf, ROOT } from "./frame-tree.ts";
+import { paintedWidth } from "./layout.ts";
+import {
+  BASELINE_OFFSET_PX,
+  FONT_FAMILY,
+  HATCH_PERIOD_PX,
+  paint,
+  scratchContext,
+  selectFont,
+} from "./paint.ts";
+import {
+  barFill,
+  barLabels,
+  barOpacity,
+  barTopPx,
+  hasLabel,
+  isOtherBar,
+  sceneHeightPx,
+  visibleScenes,
+  type Measure,
+  type Scene,
+} from "./scene.ts";
 
 /** Browsers reject much taller canvases, so a very deep graph gets a lower resolution. */
 const MAX_PNG_HEIGHT_PX = 16_000;
+
+const LINE_HEIGHT_PX = 18;
+const MARGIN_PX = 6;
 
 /**
  * Draws all rows of the flame graph on the page, with its current focus, search and theme.
@@ -52,4 +73,65 @@ async function png(scenes: readonly [Scene, ...Scene[]], title: string): Promise
   const blob = await new Promise<Blob | null>((resolve) => image.canvas.toBlob(resolve));
   if (!blob) throw new Error("The flame graph is too large for a PNG. Export it as SVG instead.");
   return blob;
+}
+
+/** Places a title's lines above the graph. `xPx` and `yPx` give the left end of a baseline. */
+function layOutCaption(title: string) {
+  const lines = title
+    .split("\n")
+    .map((text, row) => ({ text, xPx: MARGIN_PX, yPx: (row + 1) * LINE_HEIGHT_PX }));
+  return { lines, heightPx: lines.length * LINE_HEIGHT_PX + 2 * MARGIN_PX };
+}
+
+/** Draws scenes below each other as one SVG document, with a title above them. */
+function svgDocument(scenes: readonly [Scene, ...Scene[]], title: string, measure: Measure): string {
+  const { palette, layout } = scenes[0];
+  const bars = [];
+  const caption = layOutCaption(title);
+  const texts = caption.lines.map(
+    ({ text, xPx, yPx }) =>
+      `<text x="${xPx}" y="${yPx}" fill="${hexColor(palette.foreground)}">${escapeXml(text)}</text>`,
+  );
+  let { heightPx } = caption;
+  for (const scene of scenes) {
+    for (let bar = Number(scene.growsUp); bar < scene.layout.barCount; bar++) {
+      bars.push(barElement(scene, bar, heightPx + barTopPx(scene, bar), measure));
+    }
+    heightPx += sceneHeightPx(scene);
+  }
+  const period = HATCH_PERIOD_PX;
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${layout.widthPx} ${heightPx}"
+ width="${layout.widthPx}" height="${heightPx}" font-family="${FONT_FAMILY}" font-size="12">
+<pattern id="other" width="${period}" height="${period}" patternUnits="userSpaceOnUse">
+<path d="M0 ${period}L${period} 0" stroke="${hexColor(palette.hatching)}"/></pattern>
+<rect width="100%" height="100%" fill="${hexColor(palette.background)}"/>
+${[...texts, ...bars].join("\n")}
+</svg>
+`;
+}
+
+function barElement(scene: Scene, bar: number, topPx: number, measure: Measure): string {
+  const { layout, rowHeightPx } = scene;
+  const frame = layout.first[bar]!;
+  const share = formatShare(layout.tree.total[frame]! / scene.rootTotal);
+  const title = bar === ROOT ? scene.rootLabel : `${nameOf(layout.tree, frame)} (${share})`;
+  const fill = isOtherBar(scene, bar) ? "url(#other)" : hexColor(barFill(scene, bar));
+  const rect =
+    `<rect x="${layout.x[bar]!.toFixed(1)}" y="${topPx}" width="${paintedWidth(layout.width[bar]!).toFixed(1)}"` +
+    ` height="${rowHeightPx - 1}" fill="${fill}" opacity="${barOpacity(scene, bar)}"/>`;
+  // The SVG viewer may lack our font. `textLength` keeps the text inside its bar in any font.
+  const texts = (hasLabel(scene, bar) ? barLabels(scene, bar, measure) : []).map(
+    ({ text, xPx, color, opacity }) =>
+      `<text x="${xPx.toFixed(1)}" y="${topPx + rowHeightPx / 2 + BASELINE_OFFSET_PX}" fill="${hexColor(color)}"` +
+      ` opacity="${opacity}" textLength="${measure(text).toFixed(1)}" lengthAdjust="spacingAndGlyphs">` +
+      `${escapeXml(text)}</text>`,
+  );
+  return `<g><title>${escapeXml(title)}</title>${rect}${texts.join("")}</g>`;
+}
+
+/** Escapes markup, and replaces the characters that XML forbids even when they are escaped. */
+function escapeXml(text: string): string {
+  return text
+    .replaceAll(/[\p{Cc}\p{Cs}\uFFFE\uFFFF]/gu, "\uFFFD")
+    .replaceAll(/[<>&]/g, (character) => `&#${character.charCodeAt(0)};`);
 }

@@ -4,7 +4,6 @@
  * the browser stretches that line to the height of the row. The lines are opaque, with the page's
  * color mixed in, because stretching transparent pixels takes over twice as long.
  */
-import type { Measure } from "./bar-text.ts";
 import { blend, hexColor, type Palette, type Rgb } from "./colors.ts";
 import { paintedWidth } from "./layout.ts";
 import {
@@ -15,6 +14,7 @@ import {
   hasLabel,
   isOtherBar,
   lineOf,
+  type Measure,
   type Scene,
 } from "./scene.ts";
 

@@ -1,11 +1,10 @@
-import { OTHER_NAME } from "@hearth/analysis";
+import { OTHER_NAME, parseFunctionName, type FunctionName, type Graph } from "@hearth/analysis";
 import { isSamplingNoise } from "@hearth/analysis/estimate";
 import { formatShare } from "@hearth/reports/text/numbers";
 
-import { chainLabels, fitText, type Measure } from "./bar-text.ts";
-import { diffFill, LIGHT, type Palette, type Rgb } from "./colors.ts";
-import { type FrameTree, isOther, ROOT } from "./frame-tree.ts";
-import type { FunctionStyles } from "./function-styles.ts";
+import { Store } from "../browser/store.ts";
+import { diffFill, LIGHT, originFill, type Palette, type Rgb } from "./colors.ts";
+import { isOther, ROOT, type FrameTree } from "./frame-tree.ts";
 import { barHasName, type Layout } from "./layout.ts";
 
 const MIN_LABELED_PX = 24;
@@ -43,6 +42,20 @@ export interface Label {
   readonly color: Rgb;
   readonly opacity: number;
 }
+
+/** The scenes of the flame graphs on the page. Image exports draw these. */
+export const visibleScenes = new Set<Scene>();
+
+/** The function under the pointer in a list. Flame graphs fade all other functions. */
+export const hoveredInList = new Store<string | undefined>(undefined);
+
+/** The function under the pointer in a flame graph. Lists highlight its rows. */
+export const hoveredInGraph = new Store<string | undefined>(undefined);
+
+/** Returns the width of a text in pixels. */
+export type Measure = (text: string) => number;
+
+const MIN_PREFIX_LENGTH = 3;
 
 export function sceneHeightPx({ layout, growsUp, rowHeightPx }: Scene): number {
   return (layout.rowCount - Number(growsUp)) * rowHeightPx;
@@ -111,6 +124,38 @@ export function heatOf({ total, baseline, samplingInterval }: FrameTree, frame: 
   return Math.sign(change) * Math.max(0.12, relative ** 0.8);
 }
 
+/**
+ * Caches the parsed name and the color of each function in a graph. Both are computed on first use,
+ * because many functions are too narrow to ever be drawn.
+ */
+export class FunctionStyles {
+  readonly #graph: Pick<Graph, "names" | "owners">;
+  readonly #palette: Palette;
+  readonly #parsed = new Map<number, FunctionName>();
+  /** The fill for each name index. 0 means "not computed yet"; no real fill is black. */
+  readonly #fills: Int32Array;
+
+  constructor(graph: Pick<Graph, "names" | "owners">, palette: Palette) {
+    this.#graph = graph;
+    this.#palette = palette;
+    this.#fills = new Int32Array(graph.names.length);
+  }
+
+  describe(nameIndex: number): FunctionName {
+    let parsed = this.#parsed.get(nameIndex);
+    if (!parsed) this.#parsed.set(nameIndex, (parsed = parseFunctionName(this.#graph.names[nameIndex]!)));
+    return parsed;
+  }
+
+  fill(nameIndex: number): Rgb {
+    return (this.#fills[nameIndex] ||= originFill(
+      this.#graph.owners[nameIndex]!,
+      this.describe(nameIndex).package,
+      this.#palette,
+    ));
+  }
+}
+
 function matchesSearch({ layout, isMatch }: Scene, bar: number): boolean {
   return isMatch !== undefined && bar !== ROOT && barHasName(layout, bar, isMatch);
 }
@@ -148,4 +193,34 @@ function shareText({ layout, rootTotal }: Scene, bar: number): string {
   const factor = Number((tree.total[frame]! / tree.baseline.total[frame]!).toPrecision(2));
   if (heatOf(tree, frame) === 0 || factor === 1) return "";
   return factor === Infinity ? "new" : factor === 0 ? "gone" : `${factor}×`;
+}
+
+/**
+ * Returns the first of `forms` that fits. If none does, returns the beginning of the last form, or
+ * nothing when that beginning would be too short to read.
+ */
+function fitText(forms: readonly string[], availablePx: number, measure: Measure): string {
+  const fitting = forms.find((form) => measure(form) <= availablePx);
+  if (fitting !== undefined) return fitting;
+  let prefix = "";
+  let usedPx = measure("…");
+  for (const character of forms.at(-1) ?? "") {
+    usedPx += measure(character);
+    if (usedPx > availablePx) break;
+    prefix += character;
+  }
+  return prefix.length < MIN_PREFIX_LENGTH ? "" : `${prefix}…`;
+}
+
+/** Returns the possible labels of a folded chain (see `Layout.first`), from longest to shortest. */
+function chainLabels(ends: { first: readonly string[]; last: readonly string[] }, length: number): string[] {
+  const [first, last] = [ends.first, ends.last].map((forms) => forms.at(forms.length > 2 ? 2 : -1));
+  const [longFirst, longLast] = [ends.first, ends.last].map((forms) => forms[1] ?? forms[0]);
+  return [
+    `${longFirst}  ··· ${length - 2} more ···  ${longLast}`,
+    `${first}  ··· ${length - 2} more ···  ${last}`,
+    `${first} ··· ${last}`,
+    `${first} ··· ${length - 1} more`,
+    `${ends.first.at(-1)} ···`,
+  ];
 }

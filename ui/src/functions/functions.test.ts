@@ -5,14 +5,12 @@ import { reportsOnlyFirstLine } from "@hearth/reports/text/verdicts";
 import fc from "fast-check";
 
 import { translatePyroscopeLink, translateSpanLink } from "../address/external-links.ts";
-import { formatMoney } from "./amounts.ts";
-import { combineRankings } from "./combine-rankings.ts";
-import { levelsOn, meanWithin, topSeries } from "../history/history.ts";
+import { combineRankings, formatMoney } from "./rankings.ts";
+import { levelsOn, meanWithin, topSeries } from "../chart/function-history.ts";
 import { causesIn, listCallees, type EvaluatedEvent } from "../lines/callees.ts";
 import { distinguishingLabel, spanParts } from "../samples/listed-profiles.ts";
 import { parseSpanId, withPastedId } from "../selection/sample-ids.ts";
-import { describeSelection, selectionFields } from "../selection/selection.ts";
-import { setStackFilter, stackFilterOf } from "../selection/stack-filters.ts";
+import { describeSelection, selectionFields, setStackFilter, stackFilterOf } from "../selection/selection.ts";
 
 const SPAN = "00f067aa0ba902b7";
 const TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";

@@ -16,10 +16,9 @@ import { useIsPhone } from "../browser/layout.ts";
 import { useStore } from "../browser/store.ts";
 import { maxOf } from "../chart/paths.ts";
 import { listCallees, type CallContext } from "./callees.ts";
-import { fetchSource, isOnGitHub, type SourceFile } from "./fetch-source.ts";
+import { fetchSource, isOnGitHub, SourceProblem, type SourceFile } from "./github.tsx";
 import { readFromFolder, sourceFolder } from "./source-folder.tsx";
 import { fillTemplate, guessPath, repositoryName, type LinkSettings } from "./source-links.ts";
-import { SourceProblem } from "./source-problem.tsx";
 
 const MAX_CALLEES = 4;
 

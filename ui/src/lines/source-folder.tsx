@@ -10,7 +10,7 @@ import { useRef } from "preact/hooks";
 
 import { after } from "../browser/clock.ts";
 import { Store, useStore } from "../browser/store.ts";
-import type { SourceFile } from "./fetch-source.ts";
+import type { SourceFile } from "./github.tsx";
 
 interface SourceFolder {
   /** Each pick has its own ID, so that no cached file of an earlier one is shown. */

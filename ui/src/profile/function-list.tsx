@@ -10,14 +10,12 @@ import { useMediaQuery } from "../browser/layout.ts";
 import { MenuItem } from "../controls/menu.tsx";
 import { copyText } from "../controls/toast.tsx";
 import { OriginSwatch } from "../flame/origin-swatch.tsx";
-import { ChoiceButtons } from "./choice-buttons.tsx";
-import { CallName, FunctionName, listedFunctionOf } from "./function-names.tsx";
-import { IdleNote, useShowsIdle } from "./idle-note.tsx";
 import { OwnCodeItems } from "../own-code/own-code-items.tsx";
-import { FunctionMenuItems } from "./stack-filter-controls.tsx";
+import { CallName, FunctionName, listedFunctionOf, VirtualList } from "./function-rows.tsx";
+import { ChoiceButtons, IdleNote, useShowsIdle } from "./list-controls.tsx";
 import { ownShareOf } from "./own-share.ts";
+import { FunctionMenuItems } from "./stack-filter-controls.tsx";
 import type { Analysis } from "./use-analysis.ts";
-import { VirtualList } from "./virtual-list.tsx";
 
 /** The list opens on "Your code" only if own code is on at least this share of the stacks. */
 const MIN_OWN_SHARE = 0.05;

@@ -1,22 +1,20 @@
 import { parseFunctionName } from "@hearth/analysis";
-import { type Format, formatShare, plural } from "@hearth/reports/text/numbers";
+import { formatShare, plural, type Format } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
-import { type Query, useQuery } from "../api/use-query.ts";
+import { useQuery, type Query } from "../api/use-query.ts";
 import { useIsPhone } from "../browser/layout.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton } from "../controls/menu.tsx";
 import { EmptyState, ErrorState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { showToast } from "../controls/toast.tsx";
-import { withChains } from "../flame/chains.ts";
 import { FlameGraph } from "../flame/flame-graph.tsx";
 import { findFocus, focusedName, focusId } from "../flame/focus-id.ts";
 import {
   childrenOf,
-  type FrameTree,
   functionTree,
   nameOf,
   ROOT,
@@ -24,16 +22,14 @@ import {
   searchTest,
   truncatedWeight,
   weightOf,
+  type FrameTree,
 } from "../flame/frame-tree.ts";
-import { withoutIdle } from "../flame/idle-stacks.ts";
-import { ChoiceButtons } from "./choice-buttons.tsx";
-import { FoldToggle, useIsFolded } from "./fold-toggle.tsx";
-import { IdleNote, useShowsIdle } from "./idle-note.tsx";
+import { withChains, withoutIdle } from "../flame/simplify-tree.ts";
+import { ChoiceButtons, IdleNote, useSearchText, useShowsIdle } from "./list-controls.tsx";
 import { loadFocus } from "./load-focus.ts";
 import type { Graphs } from "./source.ts";
 import { FunctionMenuItems, StackFilterItems } from "./stack-filter-controls.tsx";
 import type { Analysis } from "./use-analysis.ts";
-import { useSearchText } from "./use-settled-search.ts";
 
 /**
  * The highest node limit. A click on an `other` bar normally zooms in to load the left-out frames.
@@ -264,4 +260,22 @@ function showCallers(fn: string): void {
 
 function showWholeGraph(): void {
   setParams({ focus: "", fn: "", tab: "", line: "", version: "" });
+}
+
+/** Tells whether the flame graph folds chains of calls, which it does by default. */
+function useIsFolded(): boolean {
+  return useAddress().get("frames") !== "all";
+}
+
+function FoldToggle(): VNode {
+  const isFolded = useIsFolded();
+  return (
+    <button
+      class="button fold-toggle"
+      title={isFolded ? "Give each frame its own row" : "Draw calls that only pass their cost on as one row"}
+      onClick={() => setParams({ frames: isFolded ? "all" : "" }, { replace: true })}
+    >
+      {isFolded ? "Unfold" : "Fold"} chains
+    </button>
+  );
 }

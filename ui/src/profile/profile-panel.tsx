@@ -1,20 +1,26 @@
-import type { ProfileAnalysis } from "@hearth/analysis";
-import { type Format, formatShare } from "@hearth/reports/text/numbers";
+import type { Origin, ProfileAnalysis } from "@hearth/analysis";
+import { summarizePrefixes } from "@hearth/reports/text/names";
+import { formatShare, type Format } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
+import { useState } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
+import { may } from "../api/config.ts";
 import { useIsPhone } from "../browser/layout.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
 import { Icon } from "../controls/icon.tsx";
+import { onDemand } from "../controls/on-demand.tsx";
 import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
-import { ChoiceButtons } from "./choice-buttons.tsx";
+import { ROOT, truncatedWeight } from "../flame/frame-tree.ts";
+import { ORIGIN_NAMES, OriginSwatch } from "../flame/origin-swatch.tsx";
 import { FunctionList } from "./function-list.tsx";
 import { GraphPane } from "./graph-pane.tsx";
-import { OriginLegend } from "./origin-legend.tsx";
+import { ChoiceButtons } from "./list-controls.tsx";
 import type { Source } from "./source.ts";
 import { RemoveStackFilters } from "./stack-filter-controls.tsx";
-import { type Analysis, useAnalysis, useSearch } from "./use-analysis.ts";
+import { useAnalysis, useSearch, type Analysis } from "./use-analysis.ts";
+
 import "./profile-panel.css";
 
 const PANES = [
@@ -22,6 +28,8 @@ const PANES = [
   { value: "", label: "Flame graph and functions", icon: "both" },
   { value: "table", label: "Functions only", icon: "table" },
 ] as const;
+
+const OwnCodeDialog = onDemand(async () => (await import("../own-code/own-code-dialog.tsx")).OwnCodeDialog);
 
 export interface ProfilePanelProps {
   readonly source: Source;
@@ -134,5 +142,49 @@ function Profile(props: ProfileProps): VNode {
         </Pane>
       </div>
     </>
+  );
+}
+
+/** Shows the color and share of the self values for own code, libraries and the other origins. */
+function OriginLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode {
+  const [isEditing, setEditing] = useState(false);
+  const origins = (Object.keys(ORIGIN_NAMES) as Origin[]).filter(
+    (origin) => origin === "own" || result.selfByOwner[origin] > 0,
+  );
+  const guess = summarizePrefixes(result.ownCode.inferredPrefixes);
+  const truncated = truncatedWeight(tree, ROOT);
+  return (
+    <div class="owners grow">
+      <button
+        title={may("edit") ? "Choose which code is yours" : undefined}
+        disabled={!may("edit")}
+        aria-haspopup="dialog"
+        onPointerEnter={OwnCodeDialog.preload}
+        onClick={() => setEditing(true)}
+      >
+        <span
+          class="quiet hide-medium"
+          title="Self is what a function uses itself, without the functions that it calls"
+        >
+          Self
+        </span>
+        {origins.map((origin) => (
+          <span key={origin}>
+            <OriginSwatch origin={origin} />
+            <span class="hide-medium">{ORIGIN_NAMES[origin].long}</span>
+            <span class="owner-short">{ORIGIN_NAMES[origin].short}</span>{" "}
+            <b>{formatShare(result.selfByOwner[origin] / result.total)}</b>
+            {origin === "own" && guess !== "" && <span class="own-guess quiet cut hide-medium">{guess}</span>}
+          </span>
+        ))}
+        {truncated > 0 && (
+          <span title="Small frames are left out of the graph until you zoom in. All numbers include them.">
+            <i class="swatch hatched" />
+            Left out <b>{formatShare(truncated / result.total)}</b>
+          </span>
+        )}
+      </button>
+      {isEditing && <OwnCodeDialog result={result} onClose={() => setEditing(false)} />}
+    </div>
   );
 }

@@ -1,6 +1,8 @@
 import type { AnalysisOptions, ProfileAnalysis } from "@hearth/analysis";
+import type { Comparison } from "@hearth/findings";
 
-import type { Selection } from "../selection/selection.ts";
+import { analysis } from "../api/client.ts";
+import { analysisFields, type Selection } from "../selection/selection.ts";
 
 export type Graphs = Pick<ProfileAnalysis, "graph" | "callers" | "callees" | "estimate">;
 
@@ -13,4 +15,26 @@ export interface Source<Result extends Graphs = ProfileAnalysis> {
   /** The stored profiles (B in a comparison). A local file has none, and so no lines or filters. */
   readonly selection?: Selection;
   readonly load: (options: SourceOptions, signal?: AbortSignal) => Promise<Result>;
+}
+
+export function serverSource(selection: Selection): Source {
+  const key = analysisFields(selection);
+  return {
+    key,
+    selection,
+    load: (options, signal) => analysis("analyzeProfile", { ...key, options }, signal),
+  };
+}
+
+export function comparisonSource(a: Selection, b: Selection): Source<Comparison> {
+  const key = { profileTypeId: a.typeId, a: fieldsOf(a), b: fieldsOf(b), filter: b.filter };
+  return {
+    key,
+    selection: b,
+    load: (options, signal) => analysis("compareProfiles", { ...key, options }, signal),
+  };
+}
+
+function fieldsOf({ selector, fromMs, toMs }: Selection) {
+  return { labelSelector: selector, start: fromMs, end: toMs };
 }

@@ -12,7 +12,7 @@ import {
   setStackFilter,
   STACK_FILTER_KINDS,
   stackFilterOf,
-} from "../selection/stack-filters.ts";
+} from "../selection/selection.ts";
 
 /** The items that the menus of frames and rows offer for a function in stored profiles. */
 export function FunctionMenuItems({ name }: { readonly name: string }): VNode {

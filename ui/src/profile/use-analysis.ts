@@ -2,8 +2,8 @@ import { useAddress } from "../address/router.ts";
 import { type Query, useQuery } from "../api/use-query.ts";
 import { frameTree, type FrameTree } from "../flame/frame-tree.ts";
 import { warmUpFont } from "../flame/paint.ts";
+import { useDebouncedSearch } from "./list-controls.tsx";
 import type { Graphs, Source } from "./source.ts";
-import { useDebouncedSearch } from "./use-settled-search.ts";
 
 const DEFAULT_MAX_NODES = 8192;
 

@@ -10,12 +10,11 @@ import { useArrivals } from "../arrivals/use-arrivals.ts";
 import { Pane } from "../controls/pane.tsx";
 import { SendInstructions } from "../onboarding/send-instructions.tsx";
 import { ChangedSettings, Processes, RejectedPushes, Storage, useCluster } from "./cluster-sections.tsx";
-import { RecordingRules, useRules } from "./recording-rules.tsx";
 import { scrapeProblem, ScrapeTargets, useScrapeTargets } from "./scrape-targets.tsx";
 import { Headline, Section } from "./section.tsx";
 import { fetchServedPages, ServerNav } from "./server-nav.tsx";
 import { Stages } from "./stages.tsx";
-import { LastArrivals, Limits, Rejections } from "./tenant-sections.tsx";
+import { LastArrivals, Limits, RecordingRules, Rejections, useRules } from "./tenant-sections.tsx";
 import "./server.css";
 
 export function ServerView(): VNode {

@@ -1,5 +1,5 @@
-import type { ChangeEvent, Release } from "@hearth/findings";
-import { isCodeChange, isRegression, evaluationOf } from "@hearth/findings/verdicts";
+import type { ChangeEvent, PeakExplanation, Release } from "@hearth/findings";
+import { evaluationOf, isCodeChange, isRegression } from "@hearth/findings/verdicts";
 import type { Params } from "@hearth/reports/text/address";
 import {
   describeCoincidence,
@@ -9,24 +9,24 @@ import {
   unmentionedRelease,
   windowOfSpike,
 } from "@hearth/reports/text/events";
+import { addFilter, anyOf, formatFilters } from "@hearth/reports/text/filters";
 import { profileType, typeParam } from "@hearth/reports/text/profile-types";
-import { formatTime } from "@hearth/reports/text/times";
-import { shortVersion, toneOf, type Tone } from "@hearth/reports/text/verdicts";
+import { formatWindow } from "@hearth/reports/text/time-range";
+import { formatRange, formatTime } from "@hearth/reports/text/times";
+import { shortVersion, splitStatement, toneOf, type Tone } from "@hearth/reports/text/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { linkTo, linkWith } from "../address/router.ts";
-import { CheckStatus } from "../changes/check-status.tsx";
-import { CommitsLink, LineLink, Sentence } from "../changes/finding-text.tsx";
+import { CheckStatus, CommitsLink, LineLink, Sentence, SourceLink } from "../changes/finding-text.tsx";
 import { withoutReportedEvents } from "../changes/other-findings.ts";
 import { OutlierLink } from "../changes/outlier-link.tsx";
-import { useOtherFindings } from "../changes/use-changes.ts";
-import { useOutliers } from "../changes/use-outliers.ts";
+import { useOtherFindings, useOutliers } from "../changes/use-changes.ts";
 import { Icon } from "../controls/icon.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import type { ServiceProps } from "./use-service.ts";
 
-const AcceptanceNote = onDemand(async () => (await import("./acceptance-note.tsx")).AcceptanceNote);
+const AcceptanceNote = onDemand(async () => (await import("./release-list.tsx")).AcceptanceNote);
 
 interface TypedProps extends ServiceProps {
   readonly typeId: string;
@@ -79,6 +79,26 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
         </div>
       )}
       <CheckStatus queries={[changes, other]} />
+    </div>
+  );
+}
+
+/** Explains the time window selected on the chart, or else the highest peak if it is unusual. */
+export function PeakNotice({ service }: ServiceProps): VNode | null {
+  const { data, error, isLoading, retry } = service.peak;
+  if (data && !isLoading && (service.window || data.difference))
+    return <Explanation service={service} peak={data} />;
+  if (!service.window || !(isLoading || error)) return null;
+  return (
+    <div class="change-notice peak-notice" aria-busy={isLoading}>
+      <p class="quiet">
+        {error ? `This window cannot be explained: ${error.message}` : "Comparing with the time around it…"}
+      </p>
+      {error && (
+        <button class="button" onClick={retry}>
+          Try again
+        </button>
+      )}
     </div>
   );
 }
@@ -162,5 +182,46 @@ function Notice({ service, typeId, tone, sides, release, children }: NoticeProps
         </span>
       </a>
     </div>
+  );
+}
+
+function Explanation({ service, peak }: ServiceProps & { readonly peak: PeakExplanation }): VNode {
+  const { summary, labels, difference } = peak;
+  const nowMs = useNow();
+  const { headline, detail } = splitStatement(summary);
+  const [a, b] = [peak.a, peak.b].map((side) => side && { fromMs: side.startMs, toMs: side.endMs });
+  const added = labels.map(({ name, values }) => anyOf(name, values));
+  const narrowed = {
+    q: formatFilters(added.reduce(addFilter, [...service.filters])),
+    window: formatWindow(service.window ?? b),
+  };
+  const tone = difference && (difference.b > difference.a ? "more" : "less");
+  return (
+    <section class="change-notice peak-notice" aria-label="Explanation" data-tone={tone}>
+      <p>
+        <b>{headline}</b>{" "}
+        {a && b && (
+          <span class="quiet">
+            {formatRange(b, nowMs)}, against {formatRange(a, nowMs)}
+          </span>
+        )}
+        <br />
+        <Sentence text={detail} />{" "}
+        {difference?.hotspot && (
+          <>
+            {difference.hotspot.line > 0 && "See "}
+            <SourceLink
+              place={difference.hotspot}
+              linkOf={(params) => linkWith({ ...narrowed, ...params })}
+            />
+          </>
+        )}
+      </p>
+      {added.length > 0 && (
+        <a class="button" href={linkWith(narrowed)} title={formatFilters(added)}>
+          <span class="cut">Show only {labels.flatMap(({ values }) => values).join(", ")}</span>
+        </a>
+      )}
+    </section>
   );
 }

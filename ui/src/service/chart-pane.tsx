@@ -8,19 +8,18 @@ import { formatRange } from "@hearth/reports/text/times";
 import { shortVersion, verdictLabel } from "@hearth/reports/text/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
-import { currentAddress, setParams, useAddress } from "../address/router.ts";
-import { TimeChart } from "../chart/time-chart.tsx";
+import { currentAddress, linkWith, setParams, useAddress } from "../address/router.ts";
+import { meanWithin, type FunctionSeries } from "../chart/function-history.ts";
+import { hoveredSeries, TimeChart } from "../chart/time-chart.tsx";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton } from "../controls/menu.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
 import { Pane } from "../controls/pane.tsx";
-import { FunctionLegend } from "../history/function-legend.tsx";
-import { meanWithin } from "../history/history.ts";
 import { filtersOf, findId, idNoun, PROFILE_ID } from "../selection/sample-ids.ts";
 import { setTimeRange, useNow } from "../time/use-time-range.ts";
 import type { Service, ServiceProps } from "./use-service.ts";
 
-const BlindSpotNote = onDemand(async () => (await import("./blind-spot-note.tsx")).BlindSpotNote);
+const BlindSpotNote = onDemand(async () => (await import("./notes.tsx")).BlindSpotNote);
 const ProfileList = onDemand(async () => (await import("../samples/profile-list.tsx")).ProfileList);
 
 export function ChartPane({ service }: ServiceProps): VNode {
@@ -150,4 +149,28 @@ function setWindow(window: TimeRange | undefined): void {
     window: formatWindow(window),
     ...(profile && { q: formatFilters(removeFilter(filters, profile)) }),
   });
+}
+
+/** Names the top functions on the chart. Each name selects its function. */
+function FunctionLegend({ series }: { readonly series: readonly FunctionSeries[] }): VNode {
+  return (
+    <ul class="function-legend" aria-label="Top functions" onClick={() => hoveredSeries.set("")}>
+      {series.map(({ name, functionName, color }) => (
+        <li
+          key={color}
+          onPointerEnter={() => hoveredSeries.set(name)}
+          onPointerLeave={() => hoveredSeries.set("")}
+        >
+          <i class="swatch" style={{ background: color }} />
+          {functionName ? (
+            <a class="cut" title={functionName} href={linkWith({ fn: functionName, focus: "", line: "" })}>
+              {name}
+            </a>
+          ) : (
+            name
+          )}
+        </li>
+      ))}
+    </ul>
+  );
 }

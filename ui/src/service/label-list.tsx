@@ -16,11 +16,11 @@ import { useState } from "preact/hooks";
 
 import { currentAddress, linkTo, navigate, setParams } from "../address/router.ts";
 import { maxOf } from "../chart/paths.ts";
-import { hoveredSeries } from "../chart/time-chart.tsx";
 import { OTHERS_COLOR } from "../chart/series.ts";
+import { hoveredSeries } from "../chart/time-chart.tsx";
 import { Icon } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
-import { stackFilterParams } from "../selection/stack-filters.ts";
+import { stackFilterParams } from "../selection/selection.ts";
 import { groupLabels } from "./labels.ts";
 import type { Service, ServiceProps, Totals } from "./use-service.ts";
 

@@ -15,10 +15,9 @@ import { useRef } from "preact/hooks";
 import { useAddress } from "../address/router.ts";
 import { analysis } from "../api/client.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
-import { useChanges, type Changes } from "../changes/use-changes.ts";
-import type { FindingsQuery } from "../changes/use-checked.ts";
+import { useChanges, type Changes, type FindingsQuery } from "../changes/use-changes.ts";
 import { fetchChart } from "../chart/fetch-chart.ts";
-import { fetchNarrowedChart, fetchTopChart, type SplitChart } from "../history/fetch-history.ts";
+import { fetchNarrowedChart, fetchTopChart, type SplitChart } from "../chart/function-history.ts";
 import {
   filtersOf,
   findId,
@@ -27,8 +26,7 @@ import {
   SPAN_LABELS,
   withoutIds,
 } from "../selection/sample-ids.ts";
-import { analysisFields, type Selection } from "../selection/selection.ts";
-import { stackFilterOf } from "../selection/stack-filters.ts";
+import { analysisFields, stackFilterOf, type Selection } from "../selection/selection.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { splitLabel } from "./labels.ts";
 

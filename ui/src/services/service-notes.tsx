@@ -1,16 +1,17 @@
 import type { OutlierReport } from "@hearth/findings";
+import { EBPF_FILTER, OMITTED_EBPF } from "@hearth/reports/text/ebpf";
 import { shortServiceName } from "@hearth/reports/text/names";
 import { plural } from "@hearth/reports/text/numbers";
 import { describeComparedTime } from "@hearth/reports/text/outliers";
 import type { VNode } from "preact";
 
+import { linkTo } from "../address/router.ts";
 import type { Query } from "../api/use-query.ts";
 import { useNow } from "../time/use-time-range.ts";
-import type { LoadedOverview } from "./fetch-overview.ts";
-import { NamingAdvice } from "./naming-advice.tsx";
-import type { ServiceInfo, ServiceRow } from "./overview.ts";
-import { ReplacedEbpf } from "./replaced-ebpf.tsx";
-import { serviceLink } from "./service-link.ts";
+import type { LoadedOverview, Overview, ServiceInfo, ServiceRow } from "./overview.ts";
+import { serviceLink } from "./service-rows.ts";
+
+const MAX_NAMED = 20;
 
 interface NotesProps {
   readonly overview: LoadedOverview;
@@ -80,6 +81,39 @@ function UnversionedServices({ rows }: { readonly rows: readonly ServiceRow[] })
         See how to set one
       </a>
       .
+    </p>
+  );
+}
+
+/** Links to the eBPF profiles that the list omits because another profiler covers the program. */
+function ReplacedEbpf({ replaced }: { readonly replaced: Overview["replacedEbpf"] }): VNode {
+  return (
+    <p class="services-note">
+      {OMITTED_EBPF} See those of{" "}
+      {replaced.slice(0, MAX_NAMED).map(({ serviceName, preferredService }, index) => (
+        <>
+          {index > 0 && ", "}
+          <a class="link" href={linkTo("service", { service: serviceName, q: EBPF_FILTER })}>
+            {serviceName}
+          </a>
+          {preferredService !== serviceName && ` (listed as ${preferredService})`}
+        </>
+      ))}
+      {replaced.length > MAX_NAMED && ` and ${replaced.length - MAX_NAMED} more`}.
+    </p>
+  );
+}
+
+function NamingAdvice({ name }: { readonly name: string }): VNode {
+  return (
+    <p class="services-note">
+      Some profiles arrive without a service name, and are stored under names such as <code>{name}</code>. All
+      programs that run in one interpreter then form one service. To name them, set{" "}
+      <code>OTEL_SERVICE_NAME</code> for the profiled process, or set the resource attribute{" "}
+      <code>service.name</code>. On Kubernetes, use the chart’s <code>ebpf.enabled</code>, or add the{" "}
+      <code>k8sattributes</code> processor to your own Collector. For the Java agent in OTLP mode, append{" "}
+      <code>?name=my-service</code> to its server address. Other senders set the <code>service_name</code>{" "}
+      label.
     </p>
   );
 }

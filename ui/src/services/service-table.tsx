@@ -12,7 +12,7 @@ import {
   windowOfSpike,
 } from "@hearth/reports/text/events";
 import { shortServiceName } from "@hearth/reports/text/names";
-import { formatChange, formatSigned } from "@hearth/reports/text/numbers";
+import { formatChange, formatSigned, plural } from "@hearth/reports/text/numbers";
 import { isEquivalentType, profileType, typeParam } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 import { describeActivity, formatDuration, formatTime } from "@hearth/reports/text/times";
@@ -28,22 +28,25 @@ import { useState } from "preact/hooks";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { useIsPhone } from "../browser/layout.ts";
+import { Store, useStore } from "../browser/store.ts";
 import { LineLink, Sentence } from "../changes/finding-text.tsx";
 import { Sparkline } from "../chart/sparkline.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
 import { useNow } from "../time/use-time-range.ts";
-import type { LoadedOverview } from "./fetch-overview.ts";
-import { MIN_CHANGE, type ServiceRow } from "./overview.ts";
-import { serviceLink } from "./service-link.ts";
-import { canCompare, heatOf } from "./service-rows.ts";
-import { hoveredService } from "./share-bar.tsx";
-import { groupTypes } from "./summary.ts";
+import { MIN_CHANGE, type LoadedOverview, type ServiceRow } from "./overview.ts";
+import { canCompare, groupTypes, heatOf, matchesSearch, serviceLink, sortRows } from "./service-rows.ts";
 
 const OutlierLink = onDemand(async () => (await import("../changes/outlier-link.tsx")).OutlierLink);
 
 /** More rows would make typing in the search field sluggish. */
 const INITIAL_ROWS = 100;
 const MAX_OUTLIERS = 3;
+
+/** Services with a smaller share are too narrow to see, so they are drawn as one segment. */
+const MIN_SHARE = 0.004;
+
+/** The service whose table row is under the pointer. */
+const hoveredService = new Store("");
 
 interface RowProps {
   readonly overview: LoadedOverview;
@@ -91,6 +94,65 @@ export function ServiceTable({
         </p>
       )}
     </>
+  );
+}
+
+/**
+ * Draws one bar in which each service's width is its share of the total. The bar is hidden from
+ * keyboards and screen readers, because the table has the same numbers and links.
+ */
+export function ShareBar({
+  overview: { rows, type },
+  search,
+}: {
+  readonly overview: LoadedOverview;
+  readonly search: string;
+}): VNode {
+  const hovered = useStore(hoveredService);
+  const total = rows.reduce((sum, row) => sum + row.level, 0);
+  const { wide = [], narrow = [] } = Object.groupBy(
+    sortRows(rows, "level").filter(({ level }) => level > 0),
+    (row) => (row.level / total < MIN_SHARE ? "narrow" : "wide"),
+  );
+  return (
+    <div aria-hidden="true">
+      <div class="share-bar">
+        {wide.map((row) => (
+          <div
+            key={row.serviceName}
+            class={row.serviceName === hovered ? "hovered" : undefined}
+            title={`${row.serviceName}: ${type.formatLevel(row.level)}`}
+            style={{ width: `${(row.level / total) * 100}%`, background: heatColor(heatOf(row)) }}
+            data-dimmed={!matchesSearch(row, search) || undefined}
+            onClick={() => navigate(serviceLink(row))}
+          >
+            <b>{shortServiceName(row.serviceName)}</b>
+            <small>
+              {type.formatShortLevel(row.level)}
+              {heatOf(row) !== 0 && row.events.every((event) => event.type === "spike") && (
+                <span>{formatChange(row.periodChange ?? 0)}</span>
+              )}
+            </small>
+          </div>
+        ))}
+        {narrow.length > 0 && (
+          <div class="grow">
+            <small>{plural(narrow.length, "small service")}</small>
+          </div>
+        )}
+      </div>
+      <div class="share-legend">
+        {canCompare(rows) && (
+          <>
+            Less than before
+            <i style={{ background: `linear-gradient(90deg, ${[-1, 0, 1].map(heatColor).join()})` }} />
+            More than before
+            <span class="hide-phone">·</span>
+          </>
+        )}
+        <span class="hide-phone">Width shows each service’s share</span>
+      </div>
+    </div>
   );
 }
 
@@ -273,4 +335,9 @@ function ReleaseSummary({
 
 function withGaps(points: readonly number[]): number[] {
   return points.map((level) => (level === NO_PROFILES ? NaN : level));
+}
+
+function heatColor(heat: number): string {
+  const percent = heat === 0 ? 0 : 10 + 90 * Math.abs(heat);
+  return `color-mix(in oklab, var(${heat > 0 ? "--hottest" : "--coldest"}) ${percent}%, var(--bar))`;
 }

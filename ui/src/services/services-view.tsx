@@ -4,14 +4,12 @@ import { useEffect, useLayoutEffect } from "preact/hooks";
 import { useAddress } from "../address/router.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
 import { every } from "../browser/clock.ts";
-import { useOutliers } from "../changes/use-outliers.ts";
+import { CheckStatus } from "../changes/finding-text.tsx";
+import { useFindingsQuery, useOtherFindings, useOutliers } from "../changes/use-changes.ts";
 import { onDemand } from "../controls/on-demand.tsx";
-import { CheckStatus } from "../changes/check-status.tsx";
-import { useOtherFindings } from "../changes/use-changes.ts";
-import { useFindingsQuery } from "../changes/use-checked.ts";
 import { Pane } from "../controls/pane.tsx";
 import { advanceNow, useRangeText, useTimeRange } from "../time/use-time-range.ts";
-import { fetchOverview } from "./fetch-overview.ts";
+import { fetchOverview } from "./overview.ts";
 import "./services.css";
 
 /**

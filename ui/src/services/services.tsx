@@ -1,23 +1,30 @@
 import type { OutlierReport } from "@hearth/findings";
-import { typeParam } from "@hearth/reports/text/profile-types";
+import { isEquivalentType, typeParam } from "@hearth/reports/text/profile-types";
 import { formatDuration } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import type { Query } from "../api/use-query.ts";
-import { onDemand } from "../controls/on-demand.tsx";
 import type { OtherFinding } from "../changes/other-findings.ts";
+import { onDemand } from "../controls/on-demand.tsx";
 import { EmptyState } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
+import { serviceTable } from "../export/csv.ts";
+import { ExportMenu } from "../export/export-menu.tsx";
+import { SelectionExports } from "../export/on-demand-exports.ts";
 import { parseSpanId } from "../selection/sample-ids.ts";
-import type { LoadedOverview } from "./fetch-overview.ts";
-import { serviceLink } from "./service-link.ts";
-import { matchesSearch, sortRows, withFindings } from "./service-rows.ts";
-import { ServiceTable } from "./service-table.tsx";
-import { ServicesExport } from "./services-export.tsx";
-import { ShareBar } from "./share-bar.tsx";
-import { summarizeChange, summarizeLevel, summarizeRegressions } from "./summary.ts";
+import type { LoadedOverview, ServiceRow } from "./overview.ts";
+import {
+  matchesSearch,
+  serviceLink,
+  sortRows,
+  summarizeChange,
+  summarizeLevel,
+  summarizeRegressions,
+  withFindings,
+} from "./service-rows.ts";
+import { ServiceTable, ShareBar } from "./service-table.tsx";
 
 const SpanSearch = onDemand(async () => (await import("../samples/span-search.tsx")).SpanSearch);
 const RangeSuggestions = onDemand(
@@ -77,5 +84,46 @@ export function Services({ overview, findings, outliers, status }: ServicesProps
       )}
       <ServiceNotes overview={overview} rows={rows} others={others} outliers={outliers} />
     </>
+  );
+}
+
+interface ServicesExportProps {
+  readonly overview: LoadedOverview;
+  /** The rows on screen, in their order. */
+  readonly rows: readonly ServiceRow[];
+}
+
+/**
+ * The table combines equivalent profile types, such as the CPU time of Go and of Node.js. A query
+ * for profiles has only one type, so each type gets its own exports.
+ */
+function ServicesExport({ overview, rows }: ServicesExportProps): VNode {
+  const { type, range } = overview;
+  const groups = [...Map.groupBy(overview.rows, ({ typeId }) => typeId)];
+  const exportsOf = (typeId: string, name: string): VNode => (
+    <SelectionExports name={name} selection={{ typeId, selector: "{}", ...range }} />
+  );
+  const measured = rows.filter(({ typeId }) => isEquivalentType(typeId, type.id));
+  return (
+    <ExportMenu name="services" loadTable={() => serviceTable(measured, type)}>
+      {groups.length > 1 ? (
+        <div class="export-columns">
+          <p class="menu-note quiet">Each profile type is exported separately:</p>
+          {groups.map(([typeId, [first, ...others]]) => {
+            const title = first!.serviceName + (others.length > 0 ? ` and ${others.length} more` : "");
+            return (
+              <div key={typeId} role="group" aria-label={title}>
+                <b class="cut" aria-hidden="true" title={typeId}>
+                  {title}
+                </b>
+                {exportsOf(typeId, title.replaceAll(" ", "-"))}
+              </div>
+            );
+          })}
+        </div>
+      ) : (
+        exportsOf(groups[0]?.[0] ?? type.id, "all-services")
+      )}
+    </ExportMenu>
   );
 }

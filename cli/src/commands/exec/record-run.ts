@@ -6,7 +6,7 @@ import { delimiter, join } from "node:path";
 import { NoDataError, withCpuTime } from "@hearth/reports";
 import { UsageError } from "../../command.ts";
 import type { Context } from "../../define-command.ts";
-import { saveFile } from "../../output/save-file.ts";
+import { saveFile } from "../../output/files.ts";
 import type { Recording } from "../../sources/recordings.ts";
 import { withProfiler, type ProfiledCommand } from "./profilers.ts";
 import { type SharedCore, readTimer, timedCommand, TIMER, TIMER_FILE } from "./timer.ts";

@@ -3,7 +3,7 @@ import { parseTimeArgument } from "@hearth/reports";
 import { formatBytes } from "@hearth/reports/text/numbers";
 import { InvalidArgumentError, Option } from "commander";
 import { defineCommand, usageError } from "../../define-command.ts";
-import { saveFile } from "../../output/save-file.ts";
+import { encodeProfile, formatOfPath, saveFile, type StackFormat } from "../../output/files.ts";
 import {
   SOURCE_NOTE,
   sourceArgument,
@@ -11,7 +11,6 @@ import {
   Sources,
   type SourceFlags,
 } from "../../sources/sources.ts";
-import { encodeProfile, formatOfPath, type StackFormat } from "../../sources/write-profile.ts";
 
 interface Flags extends SourceFlags {
   readonly output: string;

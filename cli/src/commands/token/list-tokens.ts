@@ -5,8 +5,7 @@ import { FailedPreconditionError } from "@hearth/errors";
 import { paragraph, table } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";
 import { defineCommand } from "../../define-command.ts";
-import { authFilePath, fileOptions, type FileFlags } from "./token-arguments.ts";
-import { describeToken } from "./token-text.ts";
+import { authFilePath, describeToken, fileOptions, type FileFlags } from "./token-file.ts";
 
 const COLUMNS = ["name", "tenants", "roles", "hashes", "expires"] as const;
 

@@ -16,8 +16,7 @@ import { Argument, Option } from "commander";
 import { DEFAULT_URL } from "../../client/server-variables.ts";
 import { defineCommand, usageError, type Context } from "../../define-command.ts";
 import { clientSettings } from "./client-settings.ts";
-import { authFilePath, fileOptions, type FileFlags } from "./token-arguments.ts";
-import { RELOAD_NOTE, describeToken } from "./token-text.ts";
+import { authFilePath, describeToken, fileOptions, RELOAD_NOTE, type FileFlags } from "./token-file.ts";
 
 const MAX_LIFETIME_MS = 100 * 365 * DAY_MS;
 

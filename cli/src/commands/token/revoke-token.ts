@@ -2,8 +2,7 @@ import { shortHash, updateAuthFile, withoutToken } from "@hearth/auth";
 import { FailedPreconditionError } from "@hearth/errors";
 import { Argument, Option } from "commander";
 import { defineCommand } from "../../define-command.ts";
-import { authFilePath, fileOptions, type FileFlags } from "./token-arguments.ts";
-import { RELOAD_NOTE } from "./token-text.ts";
+import { authFilePath, fileOptions, RELOAD_NOTE, type FileFlags } from "./token-file.ts";
 
 export const run = defineCommand<FileFlags & { hash?: string }>({
   description:

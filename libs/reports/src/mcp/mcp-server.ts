@@ -2,10 +2,10 @@ import { DomainError } from "@hearth/errors";
 import { McpServer, type CallToolResult } from "@modelcontextprotocol/server";
 
 import { message, paragraph, text, type Text } from "../report.ts";
-import { NoDataError, InvalidQueryError } from "../sources/no-data.ts";
+import { NoDataError, InvalidQueryError } from "../sources/errors.ts";
+import { describeEstimate, leastPrecise } from "../text/estimates.ts";
 import { plainText } from "./plain-text.ts";
 import { TOOLS, type Tool, type ToolContext } from "./tools.ts";
-import { describeEstimate, leastPrecise } from "../text/estimates.ts";
 
 export interface McpDeps {
   readonly version: string;

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { describeArrival, summarizeArrivals } from "../arrivals.ts";
 import { code, location, paragraph, value, type Block } from "../report.ts";
-import { suggest } from "../sources/no-data.ts";
+import { suggest } from "../sources/errors.ts";
 import { nameTypes, reportedType } from "../sources/type-names.ts";
 import { plainText } from "./plain-text.ts";
 

@@ -1,18 +1,19 @@
-import type { Run } from "@hearth/analysis";
+import { joinRuns, withPathsOf, type Run } from "@hearth/analysis";
+import { compareProfiles, type Comparison } from "@hearth/findings";
 
+import { InvalidQueryError, quote, quoteIfNeeded } from "../sources/errors.ts";
 import { FileSource, totalOf } from "../sources/file-source.ts";
-import { quote } from "../sources/no-data.ts";
 import type { Sides, Source } from "../sources/source.ts";
+import { plural } from "../text/numbers.ts";
 import {
   CPU_METRIC,
   hasFailed,
   isBenchmarkRun,
+  keepStacks,
   metricOf,
   parseBenchmarks,
   stacksOfBenchmark,
 } from "./go-benchmarks.ts";
-import { keepStacks } from "./keep-stacks.ts";
-import { plural } from "../text/numbers.ts";
 
 /** One of the two programs that a performance check compares. Side A is the older one. */
 export interface CheckedSide {
@@ -57,6 +58,53 @@ export async function findWorkloads(sides: Sides<CheckedSide>): Promise<Workload
   const isCounted = sides.a.operations !== undefined;
   const hasOutput = [sides.a, sides.b].some((side) => outputsOf(side).length > 0);
   return hasOutput && !isCounted ? benchmarks(sides, runs) : wholeProgram(sides, runs);
+}
+
+/** Tells whether a source's values depend on the speed of the machine. */
+export function isTimed({ type }: Source): boolean {
+  return type.unit.endsWith("seconds") || /:samples:count/u.test(type.id);
+}
+
+/**
+ * Compares the runs of two programs.
+ *
+ * @param costs - the cost of one unit of work in each program. By default, it is the mean total of
+ *   a run.
+ */
+export function compareRuns(
+  runs: Sides<readonly Run[]>,
+  profileTypeId: string,
+  costs?: Sides<number>,
+): Comparison {
+  const { tree, aggregates } = joinRuns([...withPathsOf(runs.b, runs.a), ...runs.b]);
+  const sideOf = (key: "a" | "b") => {
+    const total = runs[key].reduce((sum, run) => sum + totalOf(run), 0);
+    return {
+      aggregates: key === "a" ? aggregates.slice(0, runs.a.length) : aggregates.slice(runs.a.length),
+      profileCount: runs[key].length,
+      // `compareProfiles` compares totals per second, so we let each unit of work last one second.
+      coveredMs: 1000 * (costs ? total / costs[key] : runs[key].length),
+    };
+  };
+  return compareProfiles(
+    { tree, a: sideOf("a"), b: sideOf("b"), isGauge: false },
+    { profileTypeId, omitGraph: true },
+  );
+}
+
+/** @throws {InvalidQueryError} if the values of the sides have different units. */
+export function commonType({ a, b }: Sides<Source>): string {
+  if (a.type.unit === b.type.unit) return a.type.id;
+  throw new InvalidQueryError(
+    `cannot compare ${quoteIfNeeded(a.type.unit)} in ${quote(a.name)} with ${quoteIfNeeded(b.type.unit)} in ${quote(b.name)}`,
+  );
+}
+
+/** Returns the geometric mean, since costs are compared by their ratio. */
+export function meanCosts({ a, b }: Sides<readonly number[]>): Sides<number> {
+  const meanOf = (costs: readonly number[]): number =>
+    Math.exp(costs.reduce((sum, cost) => sum + Math.log(cost), 0) / costs.length);
+  return { a: meanOf(a), b: meanOf(b) };
 }
 
 function wholeProgram(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): Workloads {
@@ -128,11 +176,6 @@ function benchmarks(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): Wor
 
 function outputsOf({ source, benchmarkOutputs }: CheckedSide): readonly string[] {
   return benchmarkOutputs ?? source.benchmarkOutputs;
-}
-
-/** Tells whether a source's values depend on the speed of the machine. */
-export function isTimed({ type }: Source): boolean {
-  return type.unit.endsWith("seconds") || /:samples:count/u.test(type.id);
 }
 
 /** Returns Infinity if the files don't say how many samples they have. */

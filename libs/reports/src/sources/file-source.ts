@@ -15,14 +15,14 @@ import type { TypedCallTree } from "@hearth/formats";
 import type { FileContent } from "@hearth/formats/local-file";
 
 import { text, value, type Text } from "../report.ts";
-import { capitalize } from "../text/names.ts";
-import type { Coverage } from "./coverage.ts";
-import { quote } from "./no-data.ts";
-import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
-import { chooseType, reportedType } from "./type-names.ts";
 import { typesOfFile } from "../text/file-types.ts";
+import { capitalize } from "../text/names.ts";
 import { plural, type Format } from "../text/numbers.ts";
 import type { ProfileType } from "../text/profile-types.ts";
+import type { Coverage } from "./coverage.ts";
+import { quote } from "./errors.ts";
+import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
+import { chooseType, reportedType } from "./type-names.ts";
 
 export interface LocalFile {
   readonly path: string;

@@ -12,7 +12,7 @@ import { equals, formatFilters, splitSelector, withoutBraces } from "../text/fil
 import type { Format } from "../text/numbers.ts";
 import { isEquivalentType, sortTypeIds, typeParam, type ProfileType } from "../text/profile-types.ts";
 import type { TimeRange } from "../text/time-range.ts";
-import { NoDataError, quote, suggest } from "./no-data.ts";
+import { NoDataError, quote, suggest } from "./errors.ts";
 import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
 import { chooseType, reportedType } from "./type-names.ts";
 

@@ -1,7 +1,7 @@
 import { KNOWN_TYPES, knownType, withEquivalents, type KnownType } from "@hearth/labels/known-types";
 
-import { NoDataError, quote, quoteIfNeeded } from "./no-data.ts";
 import { isEquivalentType, profileType, sortTypeIds, type ProfileType } from "../text/profile-types.ts";
+import { NoDataError, quote, quoteIfNeeded } from "./errors.ts";
 
 /** Short names for the profile types that every SDK calls something else. */
 const SHORT_NAMES: Readonly<Record<string, readonly KnownType[]>> = {

@@ -1,1 +1,0 @@
-export { createMcpServer } from "./mcp-server.ts";

@@ -1,4 +1,0 @@
-import type { Scene } from "./scene.ts";
-
-/** The scenes of the flame graphs on the page. Image exports draw these. */
-export const visibleScenes = new Set<Scene>();

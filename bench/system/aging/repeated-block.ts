@@ -13,7 +13,7 @@ import {
   type DatasetMeta,
   decodeProfiles,
   encodeBlockMeta,
-  MemoryPartSink,
+  MemorySink,
   type Section,
 } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
@@ -43,7 +43,7 @@ export class RepeatedBlock {
     identity: Pick<BlockMeta, "tenant" | "kind">,
     datasets: Iterable<readonly [service: string, ProfileColumns]>,
   ) {
-    const sink = new MemoryPartSink();
+    const sink = new MemorySink();
     const writer = new BlockWriter({ ...identity, shard: 1, createdBy: "" }, sink);
     for (const [service, columns] of datasets) writer.addDataset(identity.tenant, service, columns);
     this.#meta = writer.finish("original");

@@ -62,7 +62,7 @@ export {
   sumLines,
   type VersionLines,
 } from "./functions/line-costs.ts";
-export { OwnFunctionMarks } from "./functions/own-function-marks.ts";
+export { OwnFunctionMatcher } from "./functions/own-function-matcher.ts";
 export { decodeTotals, encodeTotals, ServiceSums, type ServiceTotals } from "./functions/service-sums.ts";
 export { indexServices } from "./functions/split-tree.ts";
 export { reportTopFunctions, type TopFunctionsOptions } from "./functions/top-functions.ts";

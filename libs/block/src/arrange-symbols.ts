@@ -22,7 +22,7 @@ export function* encodeSymbolSections(symbols: Symbols, memory: Memory): Generat
  * renumbered.
  */
 export function arrangeSymbols(symbols: Symbols, known: KnownNames, memory: Memory): Symbols {
-  return sortLocations(continueNames(symbols, known, memory), memory);
+  return sortLocations(withNamesFirst(symbols, known, memory), memory);
 }
 
 export interface KnownNames {
@@ -31,7 +31,7 @@ export interface KnownNames {
   readonly nameOf: Uint32Array;
 }
 
-function continueNames(symbols: Symbols, { names, nameOf }: KnownNames, memory: Memory): Symbols {
+function withNamesFirst(symbols: Symbols, { names, nameOf }: KnownNames, memory: Memory): Symbols {
   const { strings, mappings, functions } = symbols;
   const numbers = new StringNumbers(strings, names, memory);
   for (let i = 0; i < nameOf.length; i++) numbers.assign(functions.name[i]!, nameOf[i]!);

@@ -92,8 +92,9 @@ export interface DatasetMeta {
   readonly labelSets: readonly Labels[];
   readonly seriesCount: number;
   /**
-   * The number of rows in the dataset. A profile has one row for each of its sample types. In a log
-   * (see {@link isLog}), all counts are sums over its batches, so they include duplicates.
+   * The number of rows in the dataset. A profile has one row for each of its sample types. In an
+   * unmerged dataset (see {@link isUnmerged}), all counts are sums over its batches, so they
+   * include duplicates.
    */
   readonly profileCount: number;
   readonly sampleCount: number;
@@ -130,10 +131,10 @@ export const OPTIONAL_SECTIONS: readonly SectionKind[] = [
 ];
 
 /**
- * Returns whether a dataset is a log: the batches of its pushes, stored as they arrived. All other
- * datasets have merged symbols, and one section for each kind of column.
+ * Returns whether a dataset stores the batches of its pushes as they arrived. All other datasets
+ * have merged symbols, and one section for each kind of column.
  */
-export function isLog(dataset: DatasetMeta): boolean {
+export function isUnmerged(dataset: DatasetMeta): boolean {
   return hasSection(dataset, "batches");
 }
 

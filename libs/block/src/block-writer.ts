@@ -22,8 +22,8 @@ import { encodeTrailer, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
 import { depthFirst, renumbered } from "./depth-first.ts";
 import { BLOCK_FORMATS } from "./format-versions.ts";
 import { indexedLabelSets } from "./indexed-labels.ts";
-import type { PartSink } from "./part-sink.ts";
-import { encodeLogSection, countsOf } from "./sections/log-sections.ts";
+import type { ByteSink } from "./byte-sink.ts";
+import { encodeBatchSection, countsOf } from "./sections/batch-sections.ts";
 import { encodeProfiles, type StoredRows } from "./sections/profiles-section.ts";
 import { SamplesWriter } from "./sections/samples-writer.ts";
 import { encodeSeriesSection } from "./sections/series-section.ts";
@@ -75,7 +75,7 @@ export interface OpenDataset {
 }
 
 /** The profiles that a distributor sent for one service, both encoded and decoded. */
-export interface LogBatch {
+export interface PushedBatch {
   readonly encoded: Uint8Array;
   readonly columns: DatasetTables;
 }
@@ -86,14 +86,14 @@ export interface LogBatch {
  */
 export class BlockWriter {
   readonly #identity: BlockIdentity;
-  readonly #sink: PartSink;
+  readonly #sink: ByteSink;
   readonly #options: BlockWriterOptions;
   readonly #datasets: DatasetMeta[] = [];
   /** Number of bytes written to the sink. */
   #sizeBytes = 0;
 
   /** Creates a writer that writes a new block to `sink`, which must be empty. */
-  constructor(identity: BlockIdentity, sink: PartSink, options: BlockWriterOptions = {}) {
+  constructor(identity: BlockIdentity, sink: ByteSink, options: BlockWriterOptions = {}) {
     this.#identity = identity;
     this.#sink = sink;
     this.#options = options;
@@ -178,15 +178,15 @@ export class BlockWriter {
   }
 
   /**
-   * Appends a log: a dataset that holds batches as they arrived, without merging them.
+   * Appends a dataset that holds batches as they arrived, without merging them.
    *
    * @param batches - valid batches, of which at least one has a row.
    * @param memory - the allocator for temporary data, which can be reused once the call returns.
    */
-  addLog(head: DatasetHead, batches: readonly LogBatch[], memory: Memory = heap): void {
+  addUnmerged(head: DatasetHead, batches: readonly PushedBatch[], memory: Memory = heap): void {
     const section = (kind: SectionKind, entries: readonly Uint8Array[]): EncodedSection => ({
       kind,
-      raw: encodeLogSection(entries, memory),
+      raw: encodeBatchSection(entries, memory),
       compression: "fast",
     });
     const parts = batches.map(({ columns }) => columns);

@@ -10,7 +10,7 @@ import {
   buildSegment,
   decodeBlockMeta,
   encodeBlockMeta,
-  MemoryPartSink,
+  MemorySink,
   SEGMENT,
 } from "./index.ts";
 import { readBlockMeta } from "../test/support/read-block-meta.ts";
@@ -52,7 +52,7 @@ const row = {
 
 /** Builds a block in which each of the given datasets belongs to a different tenant. */
 function blockOf(datasets: readonly ProfileColumns[]): { bytes: Uint8Array; meta: BlockMeta } {
-  const sink = new MemoryPartSink();
+  const sink = new MemorySink();
   const writer = new BlockWriter(IDENTITY, sink);
   for (const [i, columns] of datasets.entries()) writer.addDataset(`tenant-${i}`, "shop", columns);
   const meta = writer.finish(ID);
@@ -163,7 +163,7 @@ describe("buildSegment", () => {
       count: 16,
       want: { formatVersion: 4, kind: "samples", profileCount: 1 },
     },
-  ])("stores copies of a batch as a log, or merges them: $name", ({ count, want }) => {
+  ])("stores copies of a batch unmerged, or merges them: $name", ({ count, want }) => {
     const batches = Array.from({ length: count }, () => batch);
     const { bytes } = buildSegment({
       ...SEGMENT_IDENTITY,
@@ -185,7 +185,7 @@ describe("buildSegment", () => {
     ).toBe(4);
   });
 
-  it("stores the same rows and metadata in a log as in a merged dataset", async () => {
+  it("stores the same rows and metadata in an unmerged as in a merged dataset", async () => {
     const read = async (batches: readonly Uint8Array[], build: typeof buildMergedSegment) => {
       const { bytes } = build({
         ...SEGMENT_IDENTITY,

@@ -9,16 +9,16 @@ import { BlockWriter } from "./block-writer.ts";
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { BLOCK_FORMATS } from "./format-versions.ts";
 import { indexedLabelSets, segmentNamesProblem } from "./indexed-labels.ts";
-import { MemoryPartSink } from "./part-sink.ts";
+import { MemorySink } from "./byte-sink.ts";
 import { splitAtGaps } from "./split-at-gaps.ts";
 import { SEGMENT } from "./block-kind.ts";
 
 /**
  * With more batches of one service than this, merging them at once takes less CPU time in all than
- * storing them unmerged, as a "log", and merging them later. The result is also less than half as
- * large, and over twice as fast to read. See `npm run bench -- segments`.
+ * storing them unmerged and merging them later. The result is also less than half as large, and
+ * over twice as fast to read. See `npm run bench -- segments`.
  */
-const MAX_LOG_BATCHES = 15;
+const MAX_UNMERGED_BATCHES = 15;
 
 /** The profiles that were pushed for one tenant and service since the last flush. */
 export interface SegmentDataset {
@@ -48,7 +48,7 @@ export interface BuiltSegment {
 }
 
 /**
- * Builds a segment. Most datasets are stored as logs, which leaves it to compaction to merge their
+ * Builds a segment. Most datasets are stored unmerged, which leaves it to compaction to merge their
  * symbols and drop duplicates. This function is CPU-bound, so call it in a worker thread.
  *
  * A dataset is skipped if it cannot be decoded, or if the metastore would reject its service name
@@ -59,7 +59,7 @@ export interface BuiltSegment {
  */
 export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): BuiltSegment {
   const { id, shard, createdBy, maxFormatVersion = BLOCK_FORMATS.newest } = input;
-  const sink = new MemoryPartSink();
+  const sink = new MemorySink();
   const writer = new BlockWriter({ tenant: "", shard, kind: SEGMENT, createdBy }, sink, { maxFormatVersion });
   const failures: { dataset: number; message: string }[] = [];
   for (const [index, dataset] of input.datasets.entries()) {
@@ -97,8 +97,8 @@ function addService(
     periodMs: HOUR_MS,
     serviceCount,
   });
-  if (groups.length === 1 && batches.length <= MAX_LOG_BATCHES)
-    return writer.addLog({ tenant, service, labelSets }, batches, memory);
+  if (groups.length === 1 && batches.length <= MAX_UNMERGED_BATCHES)
+    return writer.addUnmerged({ tenant, service, labelSets }, batches, memory);
   for (const columns of groups.map((own) => mergeHours(parts, new Set(own), memory)))
     writer.addDataset(tenant, service, columns, memory);
 }

@@ -13,7 +13,7 @@ import { decodeNames } from "./sections/names-section.ts";
 export const DATASET_SECTIONS: readonly SectionKind[] = ["series", "profiles", "names", "symbols"];
 
 /**
- * Decodes everything but the samples of a merged dataset, for which `isLog` is false.
+ * Decodes everything but the samples of a merged dataset, for which `isUnmerged` is false.
  *
  * @param sections - the decompressed {@link DATASET_SECTIONS}.
  * @param symbolMemory - the allocator for the symbols. It is not used for the other columns.

@@ -11,15 +11,15 @@ export function depthFirst(symbols: Symbols, memory: Memory): { symbols: Symbols
   const from = symbols.stacktraces;
   const count = from.parent.length;
   const [numbers, parent, location] = [memory.uint32(count), memory.uint32(count), memory.uint32(count)];
-  // To save memory, `parent` serves as `descendants` and `lastTaken` before it gets the parents.
+  // To save memory, `parent` serves as `descendants` and `lastAssigned` before it gets the parents.
   const descendants = parent;
   for (let i = count - 1; i > 0; i--) descendants[from.parent[i]!]! += descendants[i]! + 1;
-  const lastTaken = descendants;
-  lastTaken[0] = 0;
+  const lastAssigned = descendants;
+  lastAssigned[0] = 0;
   for (let i = 1; i < count; i++) {
-    const number = (numbers[i] = lastTaken[from.parent[i]!]! + 1);
-    lastTaken[from.parent[i]!] = number + descendants[i]!;
-    lastTaken[i] = number;
+    const number = (numbers[i] = lastAssigned[from.parent[i]!]! + 1);
+    lastAssigned[from.parent[i]!] = number + descendants[i]!;
+    lastAssigned[i] = number;
   }
   for (let i = 0; i < count; i++) {
     parent[numbers[i]!] = numbers[from.parent[i]!]!;

@@ -95,12 +95,12 @@ describe("a stored block", () => {
   });
 
   it.each([
-    { file: "copied-v4.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, marks: 32 },
-    { file: "rollup-v4.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, marks: 0 },
-    { file: "rollup-v4.bin", kind: "hours", dropped: [], rowCount: 2, profiles: 16, marks: 0 },
+    { file: "copied-v4.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, hashes: 32 },
+    { file: "rollup-v4.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, hashes: 0 },
+    { file: "rollup-v4.bin", kind: "hours", dropped: [], rowCount: 2, profiles: 16, hashes: 0 },
   ] as const)("has the sums of its $kind: $file", async ({ file, kind, profiles, ...want }) => {
-    const { rows, droppedLabels, marks } = await readSums(stored(file), kind);
-    expect({ dropped: droppedLabels, rowCount: rows.count, marks: marks.length }).toEqual(want);
+    const { rows, droppedLabels, hashes } = await readSums(stored(file), kind);
+    expect({ dropped: droppedLabels, rowCount: rows.count, hashes: hashes.length }).toEqual(want);
     expect(new Set(rows.total.low)).toEqual(new Set([profiles * 64_007]));
     expect(new Set(rows.summed!.rowProfiles)).toEqual(new Set([profiles]));
     expect(new Set(rows.durationNanos)).toEqual(new Set([profiles * 15e9]));

@@ -4,7 +4,7 @@ export {
   type DatasetMeta,
   hasSection,
   INDEXED_LABELS,
-  isLog,
+  isUnmerged,
   PROFILE_TYPE_LABEL,
   type Section,
   type SectionCodec,
@@ -50,12 +50,12 @@ export type {
 export { FaultySourcesError, type SourceFault } from "./merge/faulty-sources-error.ts";
 export { mergeBlocks } from "./merge/merge-blocks.ts";
 export { MergeMemory, type ServiceCounts } from "./merge/merge-memory.ts";
-export { MemoryPartSink, type PartSink } from "./part-sink.ts";
+export { MemorySink, type ByteSink } from "./byte-sink.ts";
 export { type PageSource, readSamplePages } from "./read-sample-pages.ts";
 export { ANY_SPAN, fetchPagesWithIds } from "./sections/ids-section.ts";
-export { decodeLogBatches, decodeLogRows } from "./sections/log-sections.ts";
+export { decodeBatches, decodeBatchRows } from "./sections/batch-sections.ts";
 export { decodeProfiles, decodeTotals, type StoredRows } from "./sections/profiles-section.ts";
-export { NO_LINES } from "./sections/samples-section.ts";
+export { NO_SAMPLES } from "./sections/samples-section.ts";
 export { PAGE_VALUES } from "./sections/samples-writer.ts";
 export { decodeSeriesSection } from "./sections/series-section.ts";
 export { decodeSymbols } from "./sections/symbols-section.ts";
@@ -90,14 +90,14 @@ export {
 export { rollUp } from "./rollups/roll-up.ts";
 export {
   decodeSummedRows,
-  marksIntersect,
-  profileMarks,
+  hashesIntersect,
+  profileHashes,
   SUMMED_INTERVALS_MS,
   type SummedKind,
   type SummedRows,
 } from "./sums/summed-section.ts";
 
 export { rowsCostMs, samplesCostMs, SAMPLING_INTERVALS } from "./read-cost.ts";
-export { HOLD_CLASS_MS } from "./sums/summed-rows.ts";
+export { DURATION_BUCKET_MS } from "./sums/summed-rows.ts";
 export { typedRows } from "./typed-rows.ts";
 export { seedOf } from "./subsamples/retained-samples.ts";

@@ -88,7 +88,7 @@ function fetchPages(
 function wantedPages({ block, meta, stored }: PageSource, selected: Uint32Array): WantedPage[] {
   if (selected.length === 0) return [];
   const section = sectionOf(meta, "samples", block);
-  const pageOf = stored.places.page;
+  const pageOf = stored.positions.page;
   if (!pageOf) return [{ ...section, page: 0, end: section.offset + section.sizeBytes, selected }];
   const rowsByPage = [...Map.groupBy(selected, (row) => pageOf[row]!)].sort(([a], [b]) => a - b);
   return rowsByPage.map(([page, rows]) => {

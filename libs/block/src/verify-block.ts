@@ -26,17 +26,18 @@ export async function verifyBlock(
     .flatMap((dataset) => dataset.sections.map((section) => ({ ...section, dataset })))
     .sort((a, b) => a.offset - b.offset);
   const corrupt = new Set<DatasetMeta>();
-  let held: Uint8Array = new Uint8Array();
-  let heldOffset = 0;
+  let buffer: Uint8Array = new Uint8Array();
+  let bufferOffset = 0;
   for (const { offset, sizeBytes, crc, dataset } of sections) {
     let actual = 0;
     for (let at = offset, end = offset + sizeBytes; at < end;) {
-      if (at < heldOffset || at >= heldOffset + held.length) {
-        held = await reader.read(at, Math.min(VERIFY_READ_BYTES, block.sizeBytes - at), signal);
-        heldOffset = at;
-        if (held.length === 0) throw new DataLossError("block: a section lies beyond the end of the object");
+      if (at < bufferOffset || at >= bufferOffset + buffer.length) {
+        buffer = await reader.read(at, Math.min(VERIFY_READ_BYTES, block.sizeBytes - at), signal);
+        bufferOffset = at;
+        if (buffer.length === 0)
+          throw new DataLossError("block: a section lies beyond the end of the object");
       }
-      const bytes = held.subarray(at - heldOffset, end - heldOffset);
+      const bytes = buffer.subarray(at - bufferOffset, end - bufferOffset);
       actual = crc32(bytes, actual);
       at += bytes.length;
     }

@@ -11,7 +11,7 @@ export {
   WORD,
   type ExactColumn,
 } from "./exact/exact-column.ts";
-export { fitTotal } from "./exact/fit-total.ts";
+export { clampTotal } from "./exact/clamp-total.ts";
 export {
   MAX_VARINT_BYTES,
   MAX_VARINT32_BYTES,
@@ -19,4 +19,4 @@ export {
   VarintReader,
   writeVarint,
 } from "./varint.ts";
-export { keepShape } from "./keep-shape.ts";
+export { keepHiddenClass } from "./keep-hidden-class.ts";

@@ -2,7 +2,7 @@
 // the last. Protobuf, Parquet, LevelDB and our own formats use them, each with its own length limit
 // and errors. JFR's differ in their ninth byte, so its parser has a reader of its own.
 
-import { keepShape } from "./keep-shape.ts";
+import { keepHiddenClass } from "./keep-hidden-class.ts";
 
 /** The length of the longest varint, which holds 64 bits. */
 export const MAX_VARINT_BYTES = 10;
@@ -90,7 +90,7 @@ export class VarintReader {
 // V8 gives readers a new hidden class once `low` or `high` exceeds 31 bits. Keep that one alive.
 const widened = new VarintReader(new Uint8Array(0), (problem) => new RangeError(problem));
 widened.low = widened.high = TWO_32 - 1;
-keepShape(widened);
+keepHiddenClass(widened);
 
 /**
  * Writes the number with the unsigned 32-bit halves `low` and `high`. The caller must have made

@@ -7,7 +7,7 @@ import { SlotTable } from "./slot-table.ts";
  * Functions that come from another set of symbols. A {@link FunctionTable} can look them up or add
  * them to its own entries.
  */
-export interface ForeignFunctions {
+export interface SourceFunctions {
   readonly functions: FunctionColumns;
   /**
    * Maps each string index in the source to the index of the same string in the target. A string
@@ -17,7 +17,7 @@ export interface ForeignFunctions {
   readonly stringMap: Uint32Array;
 }
 
-const NONE: ForeignFunctions = {
+const NONE: SourceFunctions = {
   functions: {
     name: new Uint32Array(1),
     systemName: new Uint32Array(1),
@@ -53,7 +53,7 @@ export class FunctionTable {
    * @param numbers - the output. If source function `i` is found, `numbers[i]` is set to its index
    *   in this table.
    */
-  findAll({ functions, stringMap }: ForeignFunctions, wanted: Uint8Array, numbers: Uint32Array): void {
+  findAll({ functions, stringMap }: SourceFunctions, wanted: Uint8Array, numbers: Uint32Array): void {
     // Copying the columns to local variables makes this loop twice as fast.
     const { name, systemName, filename, startLine } = functions;
     const [ownName, ownSystemName, ownFilename] = [this.#name, this.#systemName, this.#filename];
@@ -85,7 +85,7 @@ export class FunctionTable {
    * Interns the function at `index` in `from`, and returns the function's index in this table. The
    * caller must already have added the function's strings to the target string table.
    */
-  intern(from: ForeignFunctions, index: number): number {
+  intern(from: SourceFunctions, index: number): number {
     const hash = hashOf(from, index);
     const found = this.#find(from, index, hash);
     return found >= 0 ? found : this.#add(from, index, hash);
@@ -102,13 +102,13 @@ export class FunctionTable {
     };
   }
 
-  #find(from: ForeignFunctions, index: number, hash: number): number {
+  #find(from: SourceFunctions, index: number, hash: number): number {
     let id = this.#table.firstWith(hash);
     while (id >= 0 && !this.#isEqual(id, from, index)) id = this.#table.nextWith(hash);
     return id;
   }
 
-  #isEqual(id: number, { functions, stringMap }: ForeignFunctions, index: number): boolean {
+  #isEqual(id: number, { functions, stringMap }: SourceFunctions, index: number): boolean {
     return (
       this.#name[id] === stringMap[functions.name[index]!] &&
       this.#filename[id] === stringMap[functions.filename[index]!] &&
@@ -117,7 +117,7 @@ export class FunctionTable {
     );
   }
 
-  #add({ functions, stringMap }: ForeignFunctions, index: number, hash: number): number {
+  #add({ functions, stringMap }: SourceFunctions, index: number, hash: number): number {
     const id = this.#table.add(hash);
     this.#name = grown(this.#name, id + 1, this.#memory);
     this.#systemName = grown(this.#systemName, id + 1, this.#memory);
@@ -131,7 +131,7 @@ export class FunctionTable {
   }
 }
 
-function hashOf({ functions, stringMap }: ForeignFunctions, index: number): number {
+function hashOf({ functions, stringMap }: SourceFunctions, index: number): number {
   return functionHash(
     stringMap[functions.name[index]!]!,
     stringMap[functions.systemName[index]!]!,

@@ -1,7 +1,7 @@
 import { heap } from "@hearth/columns";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import { type ForeignLocations, LocationTable } from "./location-table.ts";
+import { type SourceLocations, LocationTable } from "./location-table.ts";
 import { NOT_MERGED } from "./symbols-merge.ts";
 
 interface Sketch {
@@ -32,7 +32,7 @@ const EMPTY: Sketch = { mapping: 0, low: 0, high: 0, isFolded: 0, lines: [] };
  * Converts the test locations to the columns that `LocationTable` takes as input. Source function
  * `i` maps to function `i + 1` in the target, while mappings keep their indexes.
  */
-function foreign(all: readonly Sketch[]): ForeignLocations {
+function foreign(all: readonly Sketch[]): SourceLocations {
   const lines = all.flatMap((each) => each.lines);
   const ends = all.map((_, index) => all.slice(0, index + 1).flatMap((each) => each.lines).length);
   return {

@@ -1,13 +1,13 @@
 import { grown, type Memory } from "@hearth/columns";
 import type { LineColumns, LocationColumns } from "./columns.ts";
 import { finish, mix } from "./hash.ts";
-import { nextPlain, plainHome, PlainLocations } from "./plain-locations.ts";
+import { nextPlainSlot, firstPlainSlot, PlainLocations } from "./plain-locations.ts";
 import { SlotTable } from "./slot-table.ts";
 
 /**
  * Locations from another set of symbols, to be looked up in or added to a {@link LocationTable}.
  */
-export interface ForeignLocations {
+export interface SourceLocations {
   readonly locations: LocationColumns;
   readonly lines: LineColumns;
   /**
@@ -23,7 +23,7 @@ export interface ForeignLocations {
   readonly functionMap: Uint32Array;
 }
 
-const NONE: ForeignLocations = {
+const NONE: SourceLocations = {
   locations: {
     mapping: new Uint32Array(1),
     addressLow: new Uint32Array(1),
@@ -79,7 +79,7 @@ export class LocationTable {
    * @param numbers - the output. If source location `i` is found, `numbers[i]` is set to its index
    *   in this table.
    */
-  findAll(from: ForeignLocations, wanted: Uint8Array, numbers: Uint32Array): void {
+  findAll(from: SourceLocations, wanted: Uint8Array, numbers: Uint32Array): void {
     const { mappingMap, functionMap } = from;
     // Copying the columns to local variables makes this loop twice as fast.
     const { mapping, firstLine } = from.locations;
@@ -96,8 +96,8 @@ export class LocationTable {
       const functionHere = functionMap[functionIndex[first]!]! | 0;
       const lineHere = line[first]!;
       const mappingHere = mappingMap[mapping[i]!]! | 0;
-      let at = plainHome(slots, functionHere, lineHere);
-      for (; slots[at + 3] !== 0; at = nextPlain(slots, at)) {
+      let at = firstPlainSlot(slots, functionHere, lineHere);
+      for (; slots[at + 3] !== 0; at = nextPlainSlot(slots, at)) {
         if (slots[at] === functionHere && slots[at + 1] === lineHere && slots[at + 2] === mappingHere) break;
       }
       if (slots[at + 3] !== 0) numbers[i] = slots[at + 3]! - 1;
@@ -109,7 +109,7 @@ export class LocationTable {
    * table. The location's mapping and functions must already have been added to their destination
    * tables.
    */
-  intern(from: ForeignLocations, index: number): number {
+  intern(from: SourceLocations, index: number): number {
     return isPlain(from.locations, index) ? this.#internPlain(from, index) : this.#internOther(from, index);
   }
 
@@ -135,7 +135,7 @@ export class LocationTable {
     };
   }
 
-  #internPlain(from: ForeignLocations, index: number): number {
+  #internPlain(from: SourceLocations, index: number): number {
     const { locations, lines, mappingMap, functionMap } = from;
     const first = locations.firstLine[index]!;
     const functionIndex = functionMap[lines.functionIndex[first]!]!;
@@ -147,7 +147,7 @@ export class LocationTable {
     return this.#add(from, index);
   }
 
-  #internOther(from: ForeignLocations, index: number): number {
+  #internOther(from: SourceLocations, index: number): number {
     const hash = hashOf(from, index);
     const found = this.#findOther(from, index, hash);
     if (found >= 0) return found;
@@ -155,13 +155,13 @@ export class LocationTable {
     return this.#add(from, index);
   }
 
-  #findOther(from: ForeignLocations, index: number, hash: number): number {
+  #findOther(from: SourceLocations, index: number, hash: number): number {
     let id = this.#others.firstWith(hash);
     while (id >= 0 && !this.#isEqual(id, from, index)) id = this.#others.nextWith(hash);
     return id;
   }
 
-  #isEqual(id: number, from: ForeignLocations, index: number): boolean {
+  #isEqual(id: number, from: SourceLocations, index: number): boolean {
     const { mapping, addressLow, addressHigh, isFolded } = from.locations;
     return (
       this.#addressLow[id] === addressLow[index] &&
@@ -172,7 +172,7 @@ export class LocationTable {
     );
   }
 
-  #linesEqual(id: number, { locations, lines, functionMap }: ForeignLocations, index: number): boolean {
+  #linesEqual(id: number, { locations, lines, functionMap }: SourceLocations, index: number): boolean {
     const own = this.#firstLine[id]!;
     const first = locations.firstLine[index]!;
     const lineCount = locations.firstLine[index + 1]! - first;
@@ -184,7 +184,7 @@ export class LocationTable {
     return true;
   }
 
-  #add(from: ForeignLocations, index: number): number {
+  #add(from: SourceLocations, index: number): number {
     const { mapping, addressLow, addressHigh, isFolded } = from.locations;
     const id = this.#count++;
     this.#addLines(id, from, index);
@@ -199,7 +199,7 @@ export class LocationTable {
     return id;
   }
 
-  #addLines(id: number, { locations, lines, functionMap }: ForeignLocations, index: number): void {
+  #addLines(id: number, { locations, lines, functionMap }: SourceLocations, index: number): void {
     const own = this.#firstLine[id]!;
     const first = locations.firstLine[index]!;
     const lineCount = locations.firstLine[index + 1]! - first;
@@ -219,7 +219,7 @@ function isPlain({ addressLow, addressHigh, isFolded, firstLine }: LocationColum
   return lineCount === 1 && (addressLow[index]! | addressHigh[index]! | isFolded[index]!) === 0;
 }
 
-function hashOf(from: ForeignLocations, index: number): number {
+function hashOf(from: SourceLocations, index: number): number {
   const { locations, lines, mappingMap, functionMap } = from;
   let mixed = mix(locations.isFolded[index]!, mappingMap[locations.mapping[index]!]!);
   mixed = mix(mix(mixed, locations.addressLow[index]!), locations.addressHigh[index]!);

@@ -31,7 +31,7 @@ export class PlainLocations {
 
   /**
    * The raw slots. They are exposed so that hot loops can probe the table directly, using {@link
-   * plainHome} and {@link nextPlain}.
+   * firstPlainSlot} and {@link nextPlainSlot}.
    */
   get slots(): Int32Array {
     return this.#slots;
@@ -40,8 +40,8 @@ export class PlainLocations {
   /** Returns the ID of the location, or -1 if it is not in the table. */
   find(functionIndex: number, line: number, mapping: number): number {
     const slots = this.#slots;
-    let at = plainHome(slots, functionIndex, line);
-    for (; slots[at + 3] !== 0; at = nextPlain(slots, at)) {
+    let at = firstPlainSlot(slots, functionIndex, line);
+    for (; slots[at + 3] !== 0; at = nextPlainSlot(slots, at)) {
       const isEqual =
         slots[at] === (functionIndex | 0) && slots[at + 1] === line && slots[at + 2] === (mapping | 0);
       if (isEqual) break;
@@ -71,19 +71,19 @@ export class PlainLocations {
  * Returns the offset of the first slot to probe for a location. The hash ignores the location's
  * mapping, because there are only a few distinct mappings.
  */
-export function plainHome(slots: Int32Array, functionIndex: number, line: number): number {
+export function firstPlainSlot(slots: Int32Array, functionIndex: number, line: number): number {
   const hash = finish(mix(mix(0, functionIndex), line));
   return (hash << 2) & (slots.length - 1);
 }
 
 /** Returns the offset of the slot after `at`, wrapping around at the end of the table. */
-export function nextPlain(slots: Int32Array, at: number): number {
+export function nextPlainSlot(slots: Int32Array, at: number): number {
   return (at + WIDTH) & (slots.length - 1);
 }
 
 function place(slots: Int32Array, functionIndex: number, line: number, mapping: number, entry: number): void {
-  let at = plainHome(slots, functionIndex, line);
-  while (slots[at + 3] !== 0) at = nextPlain(slots, at);
+  let at = firstPlainSlot(slots, functionIndex, line);
+  while (slots[at + 3] !== 0) at = nextPlainSlot(slots, at);
   slots[at] = functionIndex;
   slots[at + 1] = line;
   slots[at + 2] = mapping;

@@ -1,7 +1,7 @@
 import type { Memory } from "@hearth/columns";
 import type { Symbols } from "./columns.ts";
 import type { FunctionTable } from "./function-table.ts";
-import type { ForeignLocations, LocationTable } from "./location-table.ts";
+import type { SourceLocations, LocationTable } from "./location-table.ts";
 import type { MappingTable } from "./mapping-table.ts";
 import type { StringInterner } from "./string-interner.ts";
 
@@ -44,7 +44,7 @@ export class SymbolsMerge {
   readonly #functionMap: Uint32Array;
   readonly #mappingMap: Uint32Array;
   readonly #locationMap: Uint32Array;
-  readonly #foreign: ForeignLocations;
+  readonly #source: SourceLocations;
 
   constructor(from: Symbols, into: SymbolTables, memory: Memory) {
     this.#from = from;
@@ -54,7 +54,7 @@ export class SymbolsMerge {
     this.#functionMap = unmapped(from.functions.name.length, memory);
     this.#mappingMap = unmapped(from.mappings.filename.length, memory);
     this.#locationMap = unmapped(from.locations.mapping.length, memory);
-    this.#foreign = {
+    this.#source = {
       locations: from.locations,
       lines: from.lines,
       mappingMap: this.#mappingMap,
@@ -104,12 +104,12 @@ export class SymbolsMerge {
   #find(wanted: Wanted): void {
     const { strings, functions, locations } = this.#from;
     this.#into.strings.findAll(strings, wanted.strings, this.#stringMap);
-    const foreign = { functions, stringMap: this.#stringMap };
-    this.#into.functions.findAll(foreign, wanted.functions, this.#functionMap);
+    const source = { functions, stringMap: this.#stringMap };
+    this.#into.functions.findAll(source, wanted.functions, this.#functionMap);
     for (let i = 1; i < wanted.locations.length; i++) {
       if (wanted.locations[i] === 1) this.#addMapping(locations.mapping[i]!);
     }
-    this.#into.locations.findAll(this.#foreign, wanted.locations, this.#locationMap);
+    this.#into.locations.findAll(this.#source, wanted.locations, this.#locationMap);
   }
 
   /**
@@ -130,7 +130,7 @@ export class SymbolsMerge {
     for (let line = locations.firstLine[index]!; line < end; line++)
       this.#addFunction(lines.functionIndex[line]!);
     this.#addMapping(locations.mapping[index]!);
-    this.#locationMap[index] = this.#into.locations.intern(this.#foreign, index);
+    this.#locationMap[index] = this.#into.locations.intern(this.#source, index);
   }
 
   #addFunction(index: number): void {
@@ -139,8 +139,8 @@ export class SymbolsMerge {
     this.#addString(name[index]!);
     this.#addString(systemName[index]!);
     this.#addString(filename[index]!);
-    const foreign = { functions: this.#from.functions, stringMap: this.#stringMap };
-    this.#functionMap[index] = this.#into.functions.intern(foreign, index);
+    const source = { functions: this.#from.functions, stringMap: this.#stringMap };
+    this.#functionMap[index] = this.#into.functions.intern(source, index);
   }
 
   #addMapping(index: number): void {

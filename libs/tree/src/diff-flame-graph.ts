@@ -32,7 +32,7 @@ const VALUES = 7;
  */
 interface AlignedTrees {
   readonly nodes: TreeNodes;
-  readonly families: SortedChildren;
+  readonly childLists: SortedChildren;
   readonly left: Side;
   readonly right: Side;
 }
@@ -69,7 +69,7 @@ function align(left: Tree, right: Tree): AlignedTrees {
   const nodes = builder.nodes();
   return {
     nodes,
-    families: sortedChildren(nodes, "last"),
+    childLists: sortedChildren(nodes, "last"),
     left: sideOf(nodes, left, ownLeft),
     right: sideOf(nodes, right, ownRight),
   };
@@ -204,8 +204,8 @@ class DiffDrawing {
       left.addValues(values, at, bar, before);
       right.addValues(values, at + 3, bar, before);
       const node = this.#node[bar]!;
-      const shown = node === NO_NODE ? FOLDED : name[node]!;
-      values.add(at + 6, bar === 0 ? ROOT_NAME : this.#names.number(shown));
+      const barName = node === NO_NODE ? FOLDED : name[node]!;
+      values.add(at + 6, bar === 0 ? ROOT_NAME : this.#names.number(barName));
     }
     return values;
   }
@@ -217,7 +217,7 @@ class DiffDrawing {
   #drawAbove(below: number): void {
     const node = this.#node[below]!;
     if (node === NO_NODE) return;
-    const { first, children } = this.#aligned.families;
+    const { first, children } = this.#aligned.childLists;
     const firstAbove = this.#barCount;
     let foldedCount = 0;
     for (let i = first[node]!; i < first[node + 1]!; i++) {

@@ -25,7 +25,7 @@ const VALUES = 4;
 export function flameGraph(tree: Tree): FlameGraph {
   const nodeCount = tree.parent.length;
   const total = treeTotals(tree.parent, tree.self);
-  const families = sortedChildren(tree, "last");
+  const childLists = sortedChildren(tree, "last");
   const names = new NameList(tree.names);
   const extents = { x: new ExactSums(nodeCount), total, self: tree.self };
   const values = new ExactSums(VALUES * nodeCount);
@@ -39,7 +39,7 @@ export function flameGraph(tree: Tree): FlameGraph {
     addFrom(values, at + 1, total, node);
     addFrom(values, at + 2, tree.self, node);
     values.add(at + 3, node === 0 ? ROOT_NAME : names.number(tree.name[node]!));
-    count = placeChildren(extents, families, node, order, count);
+    count = placeChildren(extents, childLists, node, order, count);
     if (bar + 1 < end) continue;
     rowStarts.push(VALUES * end);
     start = end;

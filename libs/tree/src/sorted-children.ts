@@ -29,7 +29,7 @@ export function sortedChildren(
   nodes: { readonly names: StringColumn; readonly parent: Uint32Array; readonly name: Uint32Array },
   folded: FoldedPosition,
 ): SortedChildren {
-  const { first, children } = families(nodes.parent);
+  const { first, children } = childLists(nodes.parent);
   const compare = siblingOrder(nodes.names, nodes.name, folded);
   for (let node = 0; node < nodes.parent.length; node++) {
     const start = first[node]!;
@@ -40,7 +40,7 @@ export function sortedChildren(
   return { first, children };
 }
 
-function families(parent: Uint32Array): SortedChildren {
+function childLists(parent: Uint32Array): SortedChildren {
   const nodeCount = parent.length;
   const first = new Uint32Array(nodeCount + 1);
   for (let node = 1; node < nodeCount; node++) first[parent[node]! + 1]!++;

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { type DatasetMeta, isLog, type RangeReader } from "@hearth/block";
+import { type DatasetMeta, isUnmerged, type RangeReader } from "@hearth/block";
 import { DataLossError, InvalidArgumentError } from "@hearth/errors";
 import { type InvokeResponse, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
 import { mapAhead, throwIfAborted, type TimeSlicer } from "@hearth/runtime";
@@ -8,7 +8,7 @@ import { type Postponed, readRows } from "./leaf/sum/dataset-reads.ts";
 import { DatasetResults } from "./leaf/sum/dataset-results.ts";
 import { DatasetSource, itemKey } from "./leaf/fetch/dataset-source.ts";
 import { DatasetStacks } from "./leaf/stacks/dataset-stacks.ts";
-import type { FrameNamer } from "./leaf/fetch/frame-naming.ts";
+import type { Symbolizer } from "./leaf/fetch/symbolizer.ts";
 import { type KnownFaults, isFault } from "./leaf/fetch/known-faults.ts";
 import type { LeafRequest } from "./leaf/leaf-request.ts";
 import { LeafSums } from "./leaf/sum/leaf-sums.ts";
@@ -17,8 +17,8 @@ import type { SectionCache } from "./leaf/fetch/section-cache.ts";
 import { idLookupOf } from "./leaf/id-lookup.ts";
 import { type Needs, readsSamples } from "./leaf/selection.ts";
 import type { SharedTables } from "./leaf/stacks/shared-tables.ts";
-import { type Run, RunBudget, RunReader } from "./leaf/fetch/run-reader.ts";
-import { wantedRuns } from "./leaf/fetch/wanted-runs.ts";
+import { type Extent, BufferBudget, CoalescingReader } from "./leaf/fetch/coalescing-reader.ts";
+import { wantedRanges } from "./leaf/fetch/wanted-ranges.ts";
 import { SumSelector, UnsuitableRollup } from "./leaf/select/select-sums.ts";
 
 /** The number of segments that a leaf fetches ahead of the one that it is reading. */
@@ -34,7 +34,7 @@ export interface LeafDeps {
   readonly faults: KnownFaults;
   readonly tables: SharedTables;
   /** Without it, native frames keep their addresses. */
-  readonly namer?: FrameNamer;
+  readonly symbolizer?: Symbolizer;
   /**
    * How many datasets to prefetch while the current dataset is being summed. Must be at least 1.
    */
@@ -109,7 +109,8 @@ async function attempt(
   const skip = (source: DatasetSource, error: unknown): undefined => {
     if (error instanceof UnsuitableRollup || (source.isRollup && isFault(error)))
       unusableRollups[source.blockId] ||= isFault(error);
-    else if (source.draw?.subsample && error instanceof DataLossError) faultySubsamples.add(source.blockId);
+    else if (source.sampling?.subsample && error instanceof DataLossError)
+      faultySubsamples.add(source.blockId);
     else omissions.add(source, error);
   };
   const readAhead = deps.readAhead * (request.downsampling && !readsSamples(needs) ? SUMS_AHEAD : 1);
@@ -127,7 +128,7 @@ async function attempt(
       await add();
       source.release();
       deps.checkMemory?.();
-      if (accumulators.every((accumulator) => accumulator.hasGivenUp?.())) break;
+      if (accumulators.every((accumulator) => accumulator.hasExceededLimit?.())) break;
     }
   };
   await addAll(first);
@@ -139,8 +140,8 @@ async function attempt(
   const readers = [...first.readers, ...(second?.readers ?? [])];
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
   const reports = accumulators.map((accumulator) => ({ report: accumulator.report(request.responseLimit) }));
-  const shown =
-    sums.usage.samplingInterval > 0 && accumulators.flatMap((accumulator) => accumulator.shown?.() ?? []);
+  const matched =
+    sums.usage.samplingInterval > 0 && accumulators.flatMap((accumulator) => accumulator.matched?.() ?? []);
   return create(InvokeResponseSchema, {
     reports,
     usage: {
@@ -148,7 +149,7 @@ async function attempt(
       fetchedBytes: BigInt(fetchedBytes),
       profileCount: BigInt(sums.usage.profileCount),
       sampleCount: BigInt(sums.usage.sampleCount),
-      ...(shown && { shown }),
+      ...(matched && { matched }),
     },
     omissions: omissions.all,
     unusableRollups,
@@ -157,33 +158,35 @@ async function attempt(
 
 interface OpenBlocks {
   readonly sources: readonly DatasetSource[];
-  readonly readers: readonly RunReader[];
+  readonly readers: readonly CoalescingReader[];
 }
 
 /** @param only - the datasets to open. By default, all are. */
 function openBlocks(
   request: LeafRequest,
   needs: Needs,
-  { openBlock, cache, faults, namer }: LeafDeps,
+  { openBlock, cache, faults, symbolizer }: LeafDeps,
   only?: ReadonlyMap<DatasetMeta, unknown>,
 ): OpenBlocks {
-  const budget = new RunBudget();
+  const budget = new BufferBudget();
   const sources: DatasetSource[] = [];
   const readers = request.blocks.map((block, position) => {
-    const wanted = (): Run[] =>
-      wantedRuns(
+    const wanted = (): Extent[] =>
+      wantedRanges(
         block,
         { ...request, needs },
         (dataset, { kind }) => only?.has(dataset) === false || cache.has(itemKey(block, dataset, kind)),
       );
-    const reader = new RunReader(openBlock(block), wanted, budget);
+    const reader = new CoalescingReader(openBlock(block), wanted, budget);
     for (const [dataset, { tenant }] of block.datasets.entries()) {
       if (!request.tenants.includes(tenant)) {
         throw new InvalidArgumentError(
           `dataset belongs to a tenant that is not part of the request: tenant=${tenant} block=${block.id}`,
         );
       }
-      sources.push(new DatasetSource(block, { block: position, dataset }, { reader, cache, faults, namer }));
+      sources.push(
+        new DatasetSource(block, { block: position, dataset }, { reader, cache, faults, symbolizer }),
+      );
     }
     return reader;
   });
@@ -197,7 +200,7 @@ function openBlocks(
  */
 function segmentPrefetcher(
   { blocks }: LeafRequest,
-  readers: readonly RunReader[],
+  readers: readonly CoalescingReader[],
   { cache }: LeafDeps,
   signal: AbortSignal,
 ): (position: number) => void {
@@ -211,7 +214,8 @@ function segmentPrefetcher(
       const block = blocks[next]!;
       const [first] = block.datasets;
       // If the rows of this unmerged dataset are cached, all that we need of it probably is too.
-      if (first && isLog(first) && !cache.has(itemKey(block, first, "rows"))) readers[next]!.prefetch(signal);
+      if (first && isUnmerged(first) && !cache.has(itemKey(block, first, "rows")))
+        readers[next]!.prefetch(signal);
     }
   };
 }

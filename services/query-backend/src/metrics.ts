@@ -1,4 +1,4 @@
-import type { NamingUsage } from "@hearth/proto/hearth/query/v1";
+import type { SymbolizationUsage } from "@hearth/proto/hearth/query/v1";
 import { buckets, counter, gauge, histogram, type MetricRegistry } from "@hearth/telemetry";
 
 export type QueryBackendMetrics = ReturnType<typeof queryBackendMetrics>;
@@ -23,12 +23,12 @@ export function queryBackendMetrics(registry: MetricRegistry) {
       "query_backend_fetched_bytes_total",
       "Bytes read from object storage. Cache hits do not count.",
     ),
-    namingSeconds: histogram(
+    symbolizationSeconds: histogram(
       "debug_symbol_resolution_duration_seconds",
       "Time that a read spent on naming native frames. Cached results do not count.",
       buckets.storeSeconds,
     ),
-    namingErrors: counter(
+    symbolizationErrors: counter(
       "debug_symbol_resolution_errors_total",
       "Failures to name native frames, by cause.",
       ["error_type"],
@@ -41,10 +41,10 @@ export function queryBackendMetrics(registry: MetricRegistry) {
   });
 }
 
-export function countNaming(metrics: QueryBackendMetrics, usage: NamingUsage): void {
-  if (usage.seconds > 0) metrics.namingSeconds.observe(usage.seconds);
-  metrics.namingErrors.inc({ error_type: "limit" }, usage.limitErrors);
-  metrics.namingErrors.inc({ error_type: "storage" }, usage.readErrors);
+export function countSymbolization(metrics: QueryBackendMetrics, usage: SymbolizationUsage): void {
+  if (usage.seconds > 0) metrics.symbolizationSeconds.observe(usage.seconds);
+  metrics.symbolizationErrors.inc({ error_type: "limit" }, usage.limitErrors);
+  metrics.symbolizationErrors.inc({ error_type: "storage" }, usage.readErrors);
   const pages = { cache_type: "memory", operation: "get" };
   metrics.indexPages.inc({ ...pages, status: "hit" }, usage.pages - usage.loadedPages);
   metrics.indexPages.inc({ ...pages, status: "miss" }, usage.loadedPages);

@@ -11,8 +11,8 @@ import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { type MemoryPool, FairShareLimiter, type TaskThreads } from "@hearth/worker-pool";
 import { fairnessKeyOf } from "@hearth/tenancy";
 import type { QueryBackendSettings } from "./config.ts";
-import { countNaming, queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
-import { WatchedReads } from "./watched-reads.ts";
+import { countSymbolization, queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
+import { StallDetector } from "./stall-detector.ts";
 import { QueryWorkers } from "./worker/query-workers.ts";
 
 export interface QueryBackendServiceDeps {
@@ -34,14 +34,14 @@ export class QueryBackendService implements AsyncDisposable {
   readonly #workers: QueryWorkers;
   readonly #running: FairShareLimiter;
   /** Only the reads of a remote bucket pass through this thread. */
-  readonly #reads: WatchedReads | undefined;
+  readonly #reads: StallDetector | undefined;
 
   constructor(settings: QueryBackendSettings, deps: QueryBackendServiceDeps) {
     this.#running = new FairShareLimiter(settings.maxConcurrentLeaves);
     this.#settings = settings;
     this.#clock = deps.clock;
     this.#metrics = queryBackendMetrics(deps.registry);
-    this.#reads = "store" in deps.bucket ? new WatchedReads(deps.bucket.store, deps.clock) : undefined;
+    this.#reads = "store" in deps.bucket ? new StallDetector(deps.bucket.store, deps.clock) : undefined;
     this.#workers = new QueryWorkers(
       {
         bucket: this.#reads ? { store: this.#reads } : deps.bucket,
@@ -101,7 +101,7 @@ export class QueryBackendService implements AsyncDisposable {
       const invoke = (stop: AbortSignal) => this.#workers.invoke(request, stop);
       const response = await (this.#reads?.run(limitMs, invoke, signal) ?? invoke(signal));
       this.#metrics.fetchedBytes.inc(Number(response.usage?.fetchedBytes ?? 0n));
-      if (response.naming) countNaming(this.#metrics, response.naming);
+      if (response.symbolization) countSymbolization(this.#metrics, response.symbolization);
       status = "success";
       return response;
     } finally {

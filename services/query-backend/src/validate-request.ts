@@ -14,7 +14,7 @@ import {
   TreeViewSchema,
 } from "@hearth/proto/hearth/query/v1";
 import { ResponseLimit } from "@hearth/runtime";
-import { MAX_MARKED_GROUPS } from "./leaf/select/function-marks.ts";
+import { MAX_MATCH_BITS } from "./leaf/select/stack-matcher.ts";
 import { type LeafQuery, type LeafRequest, selectorOf } from "./leaf/leaf-request.ts";
 
 /**
@@ -28,12 +28,12 @@ export function leafRequestFromWire(wire: InvokeRequest): LeafRequest {
   if (wire.queries.length === 0) throw new InvalidArgumentError("no query provided");
   return {
     ...wire,
-    // With a weighting, a profile counts by the share of its duration that lies in the range.
-    // Its timestamp may lie outside, so the weighting has a wider range to read.
-    startMs: Number(wire.weighting?.readStartMs ?? wire.startTimeMs),
+    // With proration, a profile counts by the share of its duration that lies in the range. Its
+    // timestamp may lie outside, so the proration has a wider range to read.
+    startMs: Number(wire.proration?.readStartMs ?? wire.startTimeMs),
     // If `wholeEndMs` is set, the query must include every row within the final millisecond. We
     // signal this to the leaf by giving `endMs` a fractional part.
-    endMs: Number(wire.weighting?.readEndMs ?? wire.endTimeMs) + (wire.wholeEndMs ? 0.5 : 0),
+    endMs: Number(wire.proration?.readEndMs ?? wire.endTimeMs) + (wire.wholeEndMs ? 0.5 : 0),
     matchers: createMatchers(wire.matchers.map(conditionFromWire), MAX_MATCHING_STEPS.workerThread),
     queries: wire.queries.map(validateQuery),
     blocks: wire.blocks.map(blockMetaFromWire),
@@ -63,7 +63,7 @@ function validateQuery({ query }: Query): LeafQuery {
   if (selector) checkSelector(selector);
   // Each function takes one bit in a mask per stack trace. With `pairRules`, a stack trace counts
   // toward only one function, so there is no mask and no limit.
-  if (kind === "timeSeries" && !value.pairRules) checkCount("functions", value.functions, MAX_MARKED_GROUPS);
+  if (kind === "timeSeries" && !value.pairRules) checkCount("functions", value.functions, MAX_MATCH_BITS);
   return query;
 }
 
@@ -72,7 +72,7 @@ function checkSelector({ spanIds, traceIds, profileIds, withFunctions }: SampleS
   checkIds("trace id", traceIds, 16);
   checkIds("profile id", profileIds, 16);
   // Each of `with_functions` takes one bit of the mask, and all `without_functions` share one more.
-  checkCount("with_functions", withFunctions, MAX_MARKED_GROUPS - 1);
+  checkCount("with_functions", withFunctions, MAX_MATCH_BITS - 1);
 }
 
 function checkCount(field: string, names: readonly string[], limit: number): void {

@@ -15,7 +15,7 @@ export function analysisQuery<Input extends DescMessage, Output extends DescMess
 ): (frontend: QueryFrontend, request: MessageShape<Input>, call: QueryCall) => Promise<MessageShape<Output>> {
   return async (frontend, request, call) => {
     frontend.merger.warmUpAnalysis();
-    const task = { ...(await fetchTask(frontend, request, call)), estimate: call.reading?.estimate };
+    const task = { ...(await fetchTask(frontend, request, call)), estimate: call.clientQuery?.estimate };
     return writtenResponse(output, call, (format) => frontend.merger.analysis(task, format, call));
   };
 }

@@ -16,7 +16,7 @@ import { QueryWarnings, WARNING_HEADER } from "./query-warnings.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { unusedFields } from "./request/unused-fields.ts";
 import { SourcePreference } from "./source-preference.ts";
-import { CallReading, EXPLANATION_HEADER } from "./call-reading.ts";
+import { ClientQuery, EXPLANATION_HEADER } from "./client-query.ts";
 
 /** The function that handles a method. */
 export type Query<Method extends Pick<DescMethod, "input" | "output">> = (
@@ -47,10 +47,10 @@ export function implementQueries<Service extends DescService>(
     name,
     queryHandler(frontend, query),
   ]);
-  const reading = service.methods.filter(onlyReads).map(({ localName }) => [localName, "read"]);
+  const readRoles = service.methods.filter(onlyReads).map(({ localName }) => [localName, "read"]);
   return implement(service, Object.fromEntries(handlers) as ServiceImpl<Service>, {
     readMaxBytes: READ_MAX_BYTES,
-    roles: { ...Object.fromEntries(reading), ...otherRoles },
+    roles: { ...Object.fromEntries(readRoles), ...otherRoles },
   });
 }
 
@@ -61,16 +61,16 @@ export function implementQueries<Service extends DescService>(
  */
 function queryHandler(frontend: QueryFrontend, query: Query<DescMethod>) {
   return async (request: Message, context: HandlerContext) => {
-    const reading = new CallReading(context.requestHeader, frontend.clock);
-    const call = { ...callOf(context), reading };
+    const clientQuery = new ClientQuery(context.requestHeader, frontend.clock);
+    const call = { ...callOf(context), clientQuery };
     call.warnings.addIgnored("unknown fields", await unknownFieldsOf(context));
     call.warnings.addIgnored("fields", unusedFields(request));
     try {
       const response = await frontend.counter.count(call.tenants, () => query(frontend, request, call));
-      if (reading.warning) call.warnings.add(reading.warning);
+      if (clientQuery.warning) call.warnings.add(clientQuery.warning);
       return response;
     } finally {
-      if (reading.explanation) context.responseHeader.set(EXPLANATION_HEADER, reading.explanation);
+      if (clientQuery.explanation) context.responseHeader.set(EXPLANATION_HEADER, clientQuery.explanation);
       warn(context, call.warnings);
     }
   };

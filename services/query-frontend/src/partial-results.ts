@@ -4,7 +4,7 @@ import { ResourcePool } from "@hearth/runtime";
 const RESULTS = { name: "partial results", setting: "-query-frontend.max-partial-results-size" };
 
 /** The partial results of one query. Dispose of it when they are no longer held. */
-export interface HeldResults extends Disposable {
+export interface MemoryReservation extends Disposable {
   /**
    * Counts a result that has just arrived.
    *
@@ -34,20 +34,20 @@ export class PartialResults {
    *
    * @param initialBytes - results that were admitted before, and are therefore not rejected now.
    */
-  hold(tenant: string, initialBytes = 0): HeldResults {
-    let heldBytes = initialBytes;
+  reserve(tenant: string, initialBytes = 0): MemoryReservation {
+    let reservedBytes = initialBytes;
     let isReleased = false;
     this.#bytes.add(tenant, initialBytes);
     const release = (): void => {
-      if (!isReleased) this.#bytes.add(tenant, -heldBytes);
+      if (!isReleased) this.#bytes.add(tenant, -reservedBytes);
       isReleased = true;
     };
     const add = (sizeBytes: number): void => {
       // A read may still return after its query has failed.
       if (isReleased) return;
-      heldBytes += sizeBytes;
+      reservedBytes += sizeBytes;
       this.#bytes.add(tenant, sizeBytes);
-      const rejection = this.#rejection(tenant, heldBytes);
+      const rejection = this.#rejection(tenant, reservedBytes);
       if (!rejection) return;
       // Make room at once, so that the other queries are not rejected too.
       release();
@@ -56,10 +56,10 @@ export class PartialResults {
     return { add, [Symbol.dispose]: release };
   }
 
-  #rejection(tenant: string, heldBytes: number): Error | undefined {
+  #rejection(tenant: string, reservedBytes: number): Error | undefined {
     const { name, setting } = this.#subject;
     const limit = `limit_bytes=${this.#bytes.capacity} (${setting})`;
-    if (heldBytes > this.#bytes.capacity) {
+    if (reservedBytes > this.#bytes.capacity) {
       return new InvalidArgumentError(
         `the ${name} of the query are too large: ${limit}; match fewer series or shorten the time range`,
       );

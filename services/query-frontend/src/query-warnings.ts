@@ -1,5 +1,5 @@
 import type { SourcePreference } from "./source-preference.ts";
-import type { CallReading } from "./call-reading.ts";
+import type { ClientQuery } from "./client-query.ts";
 
 /**
  * The response header that carries query warnings. For gRPC calls, the warnings are also sent in
@@ -61,7 +61,9 @@ export interface QueryContext {
   /** If present, eBPF profiles are left out where another source has recorded the same program. */
   readonly sources?: SourcePreference | undefined;
   /** Options such as accuracy, which only clients' calls have. Without them, all data is read. */
-  readonly reading?: CallReading | undefined;
-  /** Work without a `reading` adds its plans here, to be explained to the call that started it. */
-  readonly plans?: CallReading["plans"];
+  readonly clientQuery?: ClientQuery | undefined;
+  /**
+   * Work without a `clientQuery` adds its plans here, to be explained to the call that started it.
+   */
+  readonly plans?: ClientQuery["plans"];
 }

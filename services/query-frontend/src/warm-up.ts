@@ -9,7 +9,7 @@ import { throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import { QueryWarnings } from "./query-warnings.ts";
-import { CallReading } from "./call-reading.ts";
+import { ClientQuery } from "./client-query.ts";
 import { LABEL_SECTIONS } from "./plan/planned-blocks.ts";
 import { series } from "./queries/labels/series.ts";
 import { selectSeries } from "./queries/time-series/select-series.ts";
@@ -69,7 +69,7 @@ async function browse(frontend: QueryFrontend, tenant: string, signal: AbortSign
     tenants: [tenant],
     acceptsUtf8LabelNames: true,
     responseForm: { type: "binary" },
-    reading: new CallReading(new Headers(), frontend.clock),
+    clientQuery: new ClientQuery(new Headers(), frontend.clock),
     warnings: new QueryWarnings(),
     signal,
   };

@@ -126,7 +126,7 @@ export class FakeBackend implements BackendClient {
       reports: [{ report }],
       usage: { fetchedBytes: 10n },
       omissions: this.omissions,
-      naming: { indexes: this.indexes.shift() ?? {} },
+      symbolization: { indexes: this.indexes.shift() ?? {} },
     });
     return fromBinary(InvokeResponseSchema, toBinary(InvokeResponseSchema, response));
   }

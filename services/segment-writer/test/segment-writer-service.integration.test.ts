@@ -73,7 +73,8 @@ describe("SegmentWriterService", () => {
     const kept = columns(1);
     const responses = Promise.all([
       push("acme", kept),
-      // These are too many batches for a log, which would leave the duplicates to its readers.
+      // These are too many batches to store unmerged, which would leave the duplicates to its
+      // readers.
       push("acme", ...Array.from({ length: 15 }, () => columns(1))),
       push("acme", columns(2)),
       push("evil", columns(3).subarray(0, 50)),

@@ -48,7 +48,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   ruleSamples: ["/hearth.v1.RulerService", "/api/v1/rules", "tenant-rules.ts", "scheduler.ts"],
   adHocFiles: ["/adhocprofiles.v1.AdHocProfileService"],
   // Both files remember only build IDs, until a query ends or a file has been indexed.
-  debugInfo: ["/debuginfo.v1alpha1.DebuginfoService", "indexer.ts", "leaf-namer.ts"],
+  debugInfo: ["/debuginfo.v1alpha1.DebuginfoService", "indexer.ts", "leaf-symbolizer.ts"],
   audit: ["/hearth.deletion.v1.ProfileDeletionService"],
   scrapeTargets: ["/hearth.v1.ScrapeService", "job.ts", "fair-shares.ts"],
   counters: [

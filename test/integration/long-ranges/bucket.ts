@@ -21,7 +21,7 @@ import type { RowSketch } from "@hearth/testing";
 
 import { downsampledBlock, rollupOf } from "../../../libs/block/test/support/downsampled.ts";
 import {
-  logSegment,
+  unmergedSegment,
   mergedOnce,
   type StoredBlock,
 } from "../../../services/query-backend/test/support/query-blocks.ts";
@@ -96,7 +96,7 @@ export function findBlocks(
 }
 
 async function storedBlock({ rows, ...options }: BlockSketch, number: number): Promise<StoredBlock> {
-  if (options.level === 0) return logSegment(rows, number);
+  if (options.level === 0) return unmergedSegment(rows, number);
   if (!isPastDayKind(kindOfLevel(options.level))) return downsampledBlock(rows, number, options);
   return (await mergedOnce([downsampledBlock(rows, number, { isOld: true })], options.level))[0]!;
 }

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 
-import { BlockWriter, MemoryPartSink, rollupPeriodOf, kindOfLevel } from "@hearth/block";
+import { BlockWriter, MemorySink, rollupPeriodOf, kindOfLevel } from "@hearth/block";
 import { measurementsOf, readProfileFile } from "@hearth/formats";
 import { ProfileMerger } from "@hearth/profile";
 import type { FlameGraphDiff } from "@hearth/proto/querier/v1";
@@ -14,7 +14,7 @@ import { beforeAll, describe, expect, it } from "@jest/globals";
 import { rollupOf } from "../../../libs/block/test/support/downsampled.ts";
 import { blockId } from "../../../libs/block/test/support/merge-fixture.ts";
 import type { StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";
-import { CallReading } from "../../../services/query-frontend/src/call-reading.ts";
+import { ClientQuery } from "../../../services/query-frontend/src/client-query.ts";
 import { renderDiff } from "../../../services/query-frontend/src/queries/trees/render-diff.ts";
 import { QueryParameters } from "../../../services/query-frontend/src/request/query-parameters.ts";
 import { callOf } from "../../../services/query-frontend/test/fakes.ts";
@@ -84,7 +84,7 @@ function blockOf(file: string, profileCount: number): StoredBlock {
       value: { low: Float64Array.from(values), high: undefined },
     },
   };
-  const sink = new MemoryPartSink();
+  const sink = new MemorySink();
   const writer = new BlockWriter({ tenant: "acme", shard: 1, kind: kindOfLevel(2), createdBy: "" }, sink);
   writer.addDataset("acme", "shop", ProfileMerger.merge([columns]));
   return { meta: writer.finish(blockId(1)), bytes: sink.build() };
@@ -146,7 +146,7 @@ describe.each([
       parameters.set(`${side}From`, String(range.startMs));
       parameters.set(`${side}Until`, String(range.endMs));
     }
-    const call = callOf({ reading: new CallReading(new Headers(), test.clock) });
+    const call = callOf({ clientQuery: new ClientQuery(new Headers(), test.clock) });
     const body = await renderDiff(test.frontend, new QueryParameters(parameters), call);
     const { names } = (await querier.diff(request)).flamegraph!;
     expect(JSON.parse(Buffer.from(body).toString())).toMatchObject({ flamebearer: { names } });

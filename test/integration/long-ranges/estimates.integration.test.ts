@@ -7,7 +7,7 @@ import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { beforeAll, describe, expect, it, jest } from "@jest/globals";
 
-import { CallReading } from "../../../services/query-frontend/src/call-reading.ts";
+import { ClientQuery } from "../../../services/query-frontend/src/client-query.ts";
 import { decodeUsage } from "../../../services/query-frontend/src/merge/usage/decode-usage.ts";
 import { fetchUsage } from "../../../services/query-frontend/src/queries/usage/usage-query.ts";
 import { profileSelection } from "../../../services/query-frontend/src/request/selectors.ts";
@@ -334,11 +334,11 @@ describe("summed rows agree with single ones", () => {
   it("in totals, counts and times", () =>
     holds(async ({ test, selection, other, rowsOf, isDownsampled, noteRead }) => {
       for (const own of [selection, { ...selection, labels: {} }, { ...other, labels: {} }]) {
-        const reading = new CallReading(new Headers({ "X-Hearth-Explain": "true" }), test.clock);
+        const clientQuery = new ClientQuery(new Headers({ "X-Hearth-Explain": "true" }), test.clock);
         const { matchers } = profileSelection(own.type!, requestOf(own).labelSelector);
         const range = { ...own.range, endMs: own.range.endMs - 1 };
-        const usage = await fetchUsage(test.frontend, { range, matchers }, callOf({ reading }));
-        noteRead(Object.keys(reading.plans![0]!.datasets));
+        const usage = await fetchUsage(test.frontend, { range, matchers }, callOf({ clientQuery }));
+        noteRead(Object.keys(clientQuery.plans![0]!.datasets));
         const rows = rowsOf(own);
         const times = rows.map(({ timeMs }) => timeMs);
         expect(mergeUsage(decodeUsage(usage).groups, usage.grid)).toMatchObject({

@@ -15,7 +15,7 @@ import {
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { ResponseLimit } from "@hearth/runtime";
 import type { Symbols } from "@hearth/symbols";
-import { settle } from "@hearth/tree";
+import { mergeRound } from "@hearth/tree";
 
 import { executeLeaf, type LeafDeps } from "../../../services/query-backend/src/execute-leaf.ts";
 import { KnownFaults } from "../../../services/query-backend/src/leaf/fetch/known-faults.ts";
@@ -89,9 +89,9 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
         return stored.get(id)!.slice(offset, offset + length);
       },
     }),
-    namer: {
+    symbolizer: {
       isEnabled: () => true,
-      namingFor: async () =>
+      symbolizationFor: async () =>
         now().hasDebugFile ? { key: "debug", apply: async (symbols) => named(symbols) } : undefined,
       reportFailure: () => {},
     },
@@ -126,7 +126,7 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
   };
   const { merger, settings } = test.frontend;
   merger.warmUpAnalysis = () => {};
-  merger.settle = async (round) => settle(round);
+  merger.mergeRound = async (round) => mergeRound(round);
   merger.overview = async (input) => overviewOf(input);
   merger.largest = async (input) => largestFunctions(input);
   merger.detectChanges = async (task) => detectChanges(task, ResponseLimit.NONE);

@@ -70,7 +70,7 @@ it("all queries agree with a slow model, however the profiles are stored", async
 const MANY = Array.from({ length: 70 }, (_, i) => `f${i}`);
 
 it.each<{ name: string; filter: Filter; callSite?: string[]; total: bigint }>([
-  { name: "more names than one mark has bits", filter: { includeFunctionNames: MANY }, total: 1n },
+  { name: "more names than one mask has bits", filter: { includeFunctionNames: MANY }, total: 1n },
   { name: "a call site too", filter: { excludeFunctionNames: ["f69"] }, callSite: ["f0"], total: 2n },
   { name: "RE2's flags and quotes", filter: { includeFunctionNameRegexes: ["(?i)\\QA.B"] }, total: 4n },
 ])("a filter can have $name", async ({ filter, callSite = [], total }) => {

@@ -8,8 +8,8 @@ import {
   buildSegment,
   decodeBlockMeta,
   decodeSubsamples,
-  decodeLogBatches,
-  decodeLogRows,
+  decodeBatches,
+  decodeBatchRows,
   decodeNames,
   decodeProfiles,
   decodeSeriesSection,
@@ -17,7 +17,7 @@ import {
   decodeSymbols,
   fetchPagesWithIds,
   fetchSections,
-  MemoryPartSink,
+  MemorySink,
   pageOfRetainedSamples,
   type DatasetMeta,
   type SectionKind,
@@ -136,9 +136,11 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
   // The reader of pages would stop every mutation at its checksum, so we call the decoder itself.
   const readSamples = (bytes: Uint8Array, own: StoredRows): unknown =>
     own.pages.map((place, page) => {
-      const { rows, places } = own;
-      const selected = rows.series.map((_, row) => row).filter((row) => (places.page?.[row] ?? 0) === page);
-      const part = places.page ? bytes.subarray(place.offset, place.offset + place.sizeBytes) : bytes;
+      const { rows, positions } = own;
+      const selected = rows.series
+        .map((_, row) => row)
+        .filter((row) => (positions.page?.[row] ?? 0) === page);
+      const part = positions.page ? bytes.subarray(place.offset, place.offset + place.sizeBytes) : bytes;
       const firstSample = new Uint32Array(rows.count + 1);
       return decodeSamplePage(
         { page, bytes: part, selected },
@@ -172,8 +174,8 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
 async function logDecoders(segment: Uint8Array): Promise<Decoder[]> {
   const { dataset, sections } = await readSections(segment);
   return namedDecoders(sections, {
-    rows: (bytes) => joinRows(decodeLogRows(bytes, dataset)),
-    batches: (bytes) => joinSamples(decodeLogBatches(bytes, dataset)),
+    rows: (bytes) => joinRows(decodeBatchRows(bytes, dataset)),
+    batches: (bytes) => joinSamples(decodeBatches(bytes, dataset)),
   });
 }
 
@@ -202,7 +204,7 @@ function namedDecoders(
 
 /** Builds a block with a single dataset that contains every kind of section. */
 function settledBlock(profile: ReturnType<typeof profileColumns>): Uint8Array {
-  const sink = new MemoryPartSink();
+  const sink = new MemorySink();
   const identity = { tenant: "acme", shard: 1, kind: kindOfLevel(2), createdBy: "" };
   const writer = new BlockWriter(identity, sink, { downsampledFrom: { values: 0, rows: 0 } });
   const merger = new ProfileMerger();

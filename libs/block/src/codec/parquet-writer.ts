@@ -1,5 +1,5 @@
 import { ByteWriter } from "hyparquet-writer";
-import type { PartSink } from "../part-sink.ts";
+import type { ByteSink } from "../byte-sink.ts";
 import { buildDictionary } from "./dictionary.ts";
 import {
   type Codec,
@@ -73,12 +73,12 @@ export function encodeParquet(columns: readonly ParquetColumn[]): Uint8Array {
 
 /** Streams a Parquet file to a sink, one row group at a time. */
 export class ParquetFile {
-  readonly #sink: PartSink;
+  readonly #sink: ByteSink;
   readonly #groups: RowGroup[] = [];
   readonly #schema = new Map<string, ColumnChunk["type"]>();
   #sizeBytes = MAGIC.length;
 
-  constructor(sink: PartSink) {
+  constructor(sink: ByteSink) {
     this.#sink = sink;
     sink.write(MAGIC);
   }

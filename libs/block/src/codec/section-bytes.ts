@@ -4,7 +4,7 @@ import {
   MAX_VARINT53_BYTES,
   VarintReader,
   type Memory,
-  keepShape,
+  keepHiddenClass,
 } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 
@@ -96,4 +96,4 @@ export class SectionReader {
   }
 }
 
-keepShape(new SectionReader(new Uint8Array(0), ""));
+keepHiddenClass(new SectionReader(new Uint8Array(0), ""));

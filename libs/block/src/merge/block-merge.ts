@@ -7,7 +7,7 @@ import { releaseBytes, throwIfAborted } from "@hearth/runtime";
 import {
   type BlockMeta,
   type DatasetMeta,
-  isLog,
+  isUnmerged,
   PROFILE_TYPE_LABEL,
   type SectionKind,
 } from "../block-meta.ts";
@@ -16,9 +16,9 @@ import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts"
 import { decodeDataset } from "../decode-dataset.ts";
 import { fetchBlockMeta } from "../fetch-block-meta.ts";
 import { BLOCK_FORMATS } from "../format-versions.ts";
-import type { PartSink } from "../part-sink.ts";
+import type { ByteSink } from "../byte-sink.ts";
 import { readSamplePages, type PageSource } from "../read-sample-pages.ts";
-import { decodeLogBatches } from "../sections/log-sections.ts";
+import { decodeBatches } from "../sections/batch-sections.ts";
 import { PAGE_VALUES } from "../sections/samples-writer.ts";
 import { isShortLived, type BlockKind } from "../block-kind.ts";
 import { DatasetMerge, type MergeChunk } from "./dataset-merge.ts";
@@ -32,15 +32,15 @@ import { SourceReader } from "./source-reader.ts";
 
 /** Default for {@link MergeInput.maxReads}. */
 const DEFAULT_MAX_READS = 8;
-/** The stored samples that a merge may hold, in order to save a request for each small dataset. */
-const HELD_SAMPLE_BYTES = 4 << 20;
+/** The bytes of samples that a merge may prefetch, to save a request for each small dataset. */
+const PREFETCHED_SAMPLE_BYTES = 4 << 20;
 /**
  * A dataset is merged in an arena if its stored size is within this limit, and on the heap
  * otherwise. An arena keeps every temporary array until the dataset is finished, which would take
  * too much memory for a large dataset.
  */
 const ARENA_BYTES = 1 << 20;
-/** If the bucket fails for this many sources, the merge gives up without trying the others. */
+/** If the bucket fails for this many sources, the merge fails without trying the others. */
 const OUTAGE_READS = 4;
 
 /** A block to merge. */
@@ -49,7 +49,7 @@ export interface MergeSource {
   readonly reader: RangeReader;
 }
 
-export interface MergeInput<Sink extends PartSink> {
+export interface MergeInput<Sink extends ByteSink> {
   /**
    * The blocks to merge, in any order. They must all have the same shard and kind, and no block
    * may be listed twice.
@@ -98,7 +98,7 @@ export interface MergeDeletions {
 }
 
 /** An output block of a merge, together with the sink that it was written to. */
-export interface MergedBlock<Sink extends PartSink> {
+export interface MergedBlock<Sink extends ByteSink> {
   readonly meta: BlockMeta;
   readonly sink: Sink;
 }
@@ -107,7 +107,7 @@ export interface MergedBlock<Sink extends PartSink> {
  * The result of a merge. The row counts satisfy `rowsIn = rowsOut + duplicateRows + deletedRows +
  * summedRows`.
  */
-export interface MergeResult<Sink extends PartSink> {
+export interface MergeResult<Sink extends ByteSink> {
   /**
    * The output blocks, sorted by tenant. There is one block for each tenant that still has rows
    * after deletions.
@@ -131,14 +131,14 @@ export interface MergeResult<Sink extends PartSink> {
 /**
  * An output block whose datasets have been written, but which still needs its metadata and trailer.
  */
-interface WrittenOutput<Sink extends PartSink> {
+interface WrittenOutput<Sink extends ByteSink> {
   readonly tenant: string;
   readonly sink: Sink;
   readonly writer: BlockWriter;
 }
 
 /** Holds the state of a merge while it runs. See `mergeBlocks` for the public entry point. */
-export class BlockMerge<Sink extends PartSink> {
+export class BlockMerge<Sink extends ByteSink> {
   readonly #plan: MergePlan;
   readonly #openSink: (tenant: string) => Sink;
   /**
@@ -164,8 +164,8 @@ export class BlockMerge<Sink extends PartSink> {
    */
   readonly #faults = new Map<string, SourceFault>();
   #failedReads = 0;
-  /** The decompressed log (unmerged pushes) being added, if it can be freed right afterwards. */
-  #log: Uint8Array | undefined;
+  /** The decompressed batches being added, if they can be freed right afterwards. */
+  #batchBytes: Uint8Array | undefined;
   readonly #deletions: readonly CompiledDeletion[];
   readonly #deletionsApplied: number;
   readonly #maxFormatVersion: number;
@@ -188,10 +188,10 @@ export class BlockMerge<Sink extends PartSink> {
     this.#openSink = openSink;
     this.#signal = signal;
     this.#pageValues = input.pageValues ?? PAGE_VALUES;
-    const heldBytes = HELD_SAMPLE_BYTES / (isShortLived(plan.kind) ? maxReads : sources.length);
+    const prefetchedBytes = PREFETCHED_SAMPLE_BYTES / (isShortLived(plan.kind) ? maxReads : sources.length);
     this.#kinds = new Map(input.sources.map(({ meta }) => [meta.id, meta.kind]));
     this.#readers = new Map(
-      sources.map(({ meta, reader }) => [meta.id, new SourceReader(meta, reader, heldBytes)]),
+      sources.map(({ meta, reader }) => [meta.id, new SourceReader(meta, reader, prefetchedBytes)]),
     );
     const planned = plan.outputs.flatMap(({ datasets }) =>
       datasets.flatMap((dataset) => dataset.sourceDatasets),
@@ -223,7 +223,7 @@ export class BlockMerge<Sink extends PartSink> {
         const { origin } = (await fetch().catch(fetch)).meta;
         if (origin) this.#sources.set(id, { ...source, origin });
       } catch (error) {
-        this.#blame(id, error);
+        this.#recordFault(id, error);
       }
     }
   }
@@ -246,8 +246,8 @@ export class BlockMerge<Sink extends PartSink> {
       const deps = { open, memory, scratch: this.#scratch, pageValues: this.#pageValues };
       const merge = new DatasetMerge(this.#plan, deps);
       for (const planned of dataset.sourceDatasets)
-        await this.#addSource(merge, planned, memory).catch(ignoreBlamed);
-      if (!this.#isFaulty && merge.keptRows > 0) await this.#finishDataset(merge).catch(ignoreBlamed);
+        await this.#addSource(merge, planned, memory).catch(ignoreRecordedFault);
+      if (!this.#isFaulty && merge.keptRows > 0) await this.#finishDataset(merge).catch(ignoreRecordedFault);
     }
     return this.#isFaulty ? undefined : output;
   }
@@ -285,8 +285,8 @@ export class BlockMerge<Sink extends PartSink> {
       await merge.add(chunk, deleted);
       this.#countDeleted(planned.dataset.tenant, deleted?.count ?? 0);
     }
-    if (this.#log) releaseBytes(this.#log);
-    this.#log = undefined;
+    if (this.#batchBytes) releaseBytes(this.#batchBytes);
+    this.#batchBytes = undefined;
   }
 
   async #finishDataset(merge: DatasetMerge): Promise<void> {
@@ -317,7 +317,7 @@ export class BlockMerge<Sink extends PartSink> {
       if (read.type === "failed") throw read.error;
       return this.#decode(planned, openSections(read.sections, block), memory);
     } catch (error) {
-      if (!(error instanceof DataLossError)) return this.#blame(block, error);
+      if (!(error instanceof DataLossError)) return this.#recordFault(block, error);
     }
     try {
       // Retry the read before reporting the block as corrupt. A corrupt block is quarantined until
@@ -325,7 +325,7 @@ export class BlockMerge<Sink extends PartSink> {
       const sections = await this.#readers.get(block)!.fetchAgain(dataset, this.#signal);
       return this.#decode(planned, openSections(sections, block), memory);
     } catch (error) {
-      return this.#blame(block, error);
+      return this.#recordFault(block, error);
     }
   }
 
@@ -334,18 +334,20 @@ export class BlockMerge<Sink extends PartSink> {
     sections: ReadonlyMap<SectionKind, Uint8Array>,
     memory: Memory,
   ): MergeChunk[] {
-    if (isLog(dataset)) {
+    if (isUnmerged(dataset)) {
       const batches = sections.get("batches")!;
       // An uncompressed section shares its buffer with whatever the reader has returned.
       const isOwn = sectionOf(dataset, "batches", block).codec !== "none";
-      this.#log = isOwn && isShortLived(this.#plan.kind) ? batches : undefined;
-      return logChunks(batches, dataset, memory);
+      this.#batchBytes = isOwn && isShortLived(this.#plan.kind) ? batches : undefined;
+      return batchChunks(batches, dataset, memory);
     }
     this.#sourceArena.reset();
     const { series, stored, symbols } = decodeDataset(dataset, sections, this.#sourceArena);
     const direct = this.#readers.get(block)!;
-    const held = sections.get("samples");
-    const reader = held ? readerOfCopy(held, sectionOf(dataset, "samples", block).offset) : direct;
+    const prefetched = sections.get("samples");
+    const reader = prefetched
+      ? readerOfCopy(prefetched, sectionOf(dataset, "samples", block).offset)
+      : direct;
     const stacktraceCount = symbols.stacktraces.parent.length;
     const source = { block, meta: dataset, stored, stacktraceCount, reader, direct, arena: this.#pageArena };
     const rows = withFirstTimes({
@@ -360,13 +362,13 @@ export class BlockMerge<Sink extends PartSink> {
     try {
       yield* readSamplePages(source, selected, this.#signal);
     } catch (error) {
-      this.#blame(source.block, error);
+      this.#recordFault(source.block, error);
       throw new FaultySourcesError([...this.#faults.values()]);
     }
   }
 
   /** Records the block as faulty if `error` concerns its object. Any other error is rethrown. */
-  #blame(block: string, error: unknown): undefined {
+  #recordFault(block: string, error: unknown): undefined {
     const fault = faultOf(block, error);
     if (!fault || this.#signal.aborted) throw error;
     // Most errors of a bucket don't say whether they concern one object. If several sources fail,
@@ -405,9 +407,9 @@ export class BlockMerge<Sink extends PartSink> {
   }
 }
 
-function logChunks(batches: Uint8Array, dataset: DatasetMeta, memory: Memory): MergeChunk[] {
-  return decodeLogBatches(batches, dataset).map(({ series, rows: view, samples, symbols }) => {
-    // The merge keeps the rows, and a view would keep the whole log alive.
+function batchChunks(batches: Uint8Array, dataset: DatasetMeta, memory: Memory): MergeChunk[] {
+  return decodeBatches(batches, dataset).map(({ series, rows: view, samples, symbols }) => {
+    // The merge keeps the rows, and a view would keep all batches alive.
     const rows = copyOfRows(view, memory);
     return {
       series,
@@ -428,7 +430,7 @@ function readerOfCopy(section: Uint8Array, start: number): RangeReader {
 }
 
 /** A faulty page only ends the work on its dataset, because the other sources are still checked. */
-function ignoreBlamed(error: unknown): void {
+function ignoreRecordedFault(error: unknown): void {
   if (!(error instanceof FaultySourcesError)) throw error;
 }
 

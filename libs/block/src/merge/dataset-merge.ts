@@ -15,11 +15,11 @@ import {
 import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
 import type { OpenDataset } from "../block-writer.ts";
 import { depthFirst, renumbered } from "../depth-first.ts";
-import { ConservationLedger } from "./conservation.ts";
+import { MergeVerifier } from "./merge-verifier.ts";
 import type { MergePlan } from "./plan-merge.ts";
 import { isShortLived } from "../block-kind.ts";
 
-/** Rows that share symbols: a merged source dataset, or one batch of an unmerged one (a log). */
+/** Rows that share symbols: a merged source dataset, or one batch of an unmerged one. */
 export interface MergeChunk extends ProfileRows {
   /** These only need to be valid while the chunk is being added. */
   readonly symbols: Symbols;
@@ -57,7 +57,7 @@ export class DatasetMerge {
   readonly #plan: MergePlan;
   readonly #deps: DatasetMergeDeps;
   readonly #rows: RowMerger;
-  readonly #ledger = new ConservationLedger();
+  readonly #verifier = new MergeVerifier();
   /** The chunks whose samples wait until the stack traces have their final numbers. */
   readonly #waiting: AddedChunk[] = [];
   /** This is dropped as soon as possible, since its hash tables are large. */
@@ -82,7 +82,7 @@ export class DatasetMerge {
     const firstKey = this.keptRows;
     const kept = this.#rows.add(chunk, deleted?.isExcluded);
     this.duplicateRows += rows.count - kept.length - (deleted?.count ?? 0);
-    this.#ledger.add(chunk, kept, deleted?.count ?? 0);
+    this.#verifier.add(chunk, kept, deleted?.count ?? 0);
     const keys = memory.uint32(rows.count);
     for (let i = 0; i < kept.length; i++) keys[kept[i]!] = firstKey + i;
     scratch.reset();
@@ -91,7 +91,7 @@ export class DatasetMerge {
     if (!isShortLived(this.#plan.kind)) {
       this.#waiting.push({ series, pages, kept, keys, numbers: copied(numbers, memory) });
     } else if (kept.length > 0) {
-      // Copy the samples at once, so that a log need not be held or read again. The numbers must
+      // Copy the samples at once, so that a batch need not be held or read again. The numbers must
       // outlive `scratch` only if there can be a second page.
       const added = { series, pages, kept, keys, numbers: chunk.used ? numbers : numbers.slice() };
       await this.#copy(added, (this.#output ??= open()));
@@ -111,17 +111,17 @@ export class DatasetMerge {
     const resolutionMs = this.#plan.targetKind?.resolutionMs ?? 0;
     if (resolutionMs === 0) {
       for (const chunk of this.#waiting.splice(0)) await this.#copy(chunk, output);
-      this.#ledger.check(output.finish({ ...merged, symbols }, merged.rowOrder.order), this.duplicateRows);
+      this.#verifier.check(output.finish({ ...merged, symbols }, merged.rowOrder.order), this.duplicateRows);
       return merged.rows.count;
     }
-    this.#ledger.check(merged, this.duplicateRows);
+    this.#verifier.check(merged, this.duplicateRows);
     const batchValues = SUMMED_PAGES * this.#deps.pageValues;
     const sums = new TimeSums(merged, { resolutionMs, stacktraceCount, batchValues }, this.#deps.memory);
     for (const batch of sums.batches()) {
       await this.#collect(batch, merged.rowOrder, sums);
       for (const page of sums.take()) output.add(page, merged.series);
     }
-    this.#ledger.checkSums(output.finish({ series: merged.series, rows: sums.rows, symbols }));
+    this.#verifier.checkSums(output.finish({ series: merged.series, rows: sums.rows, symbols }));
     return sums.rows.count;
   }
 

@@ -1,4 +1,4 @@
-import type { PartSink } from "../part-sink.ts";
+import type { ByteSink } from "../byte-sink.ts";
 import { BlockMerge, type MergeInput, type MergeResult } from "./block-merge.ts";
 import { planMerge } from "./plan-merge.ts";
 
@@ -24,7 +24,7 @@ import { planMerge } from "./plan-merge.ts";
  * @throws any other error from a reader or sink, or the abort reason if `signal` is aborted.
  * @remarks This function is CPU-bound, so call it in a worker thread.
  */
-export async function mergeBlocks<Sink extends PartSink>(
+export async function mergeBlocks<Sink extends ByteSink>(
   input: MergeInput<Sink>,
   signal: AbortSignal,
 ): Promise<MergeResult<Sink>> {

@@ -2,7 +2,7 @@ import { Arena, heap } from "@hearth/columns";
 import { buildProfileColumns } from "@hearth/testing";
 import { afterEach, describe, expect, it, jest } from "@jest/globals";
 import { blockOf, merge, never, sourceOf, type StoredBlock } from "../../test/support/merge-fixture.ts";
-import { mergeBlocks, type MergeInput, MergeMemory, type PartSink } from "../index.ts";
+import { mergeBlocks, type MergeInput, MergeMemory, type ByteSink } from "../index.ts";
 import { kindOfLevel } from "../block-kind.ts";
 
 const STACKS = Array.from({ length: 500 }, (_, i) => `main;f${i % 20};g${Math.floor(i / 20)}`);
@@ -22,12 +22,12 @@ async function busyBlock(profileCount: number, stacks = STACKS): Promise<StoredB
 }
 
 /** Returns the length of the longest column that the merge allocates. */
-async function longestColumn(block: StoredBlock, job: Partial<MergeInput<PartSink>>): Promise<number> {
+async function longestColumn(block: StoredBlock, job: Partial<MergeInput<ByteSink>>): Promise<number> {
   const spies = [heap, Arena.prototype].flatMap((memory) => [
     jest.spyOn(memory, "uint32"),
     jest.spyOn(memory, "float64"),
   ]);
-  const openSink = (): PartSink => ({ write: () => undefined });
+  const openSink = (): ByteSink => ({ write: () => undefined });
   await mergeBlocks({ sources: [sourceOf(block)], openSink, pageValues: 500, ...job }, never);
   const lengths = spies.flatMap(({ mock }) => mock.calls.map(([length]) => length));
   jest.restoreAllMocks();

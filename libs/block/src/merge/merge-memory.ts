@@ -59,14 +59,14 @@ const NOTHING: Totals = {
 export class MergeMemory {
   readonly #services = new Map<string, Totals>();
   #largestServiceBytes = 0;
-  #heldBytes = 0;
+  #wholeBlockBytes = 0;
 
   get bytes(): number {
-    return FIXED_BYTES + this.#heldBytes + Math.ceil(this.#largestServiceBytes);
+    return FIXED_BYTES + this.#wholeBlockBytes + Math.ceil(this.#largestServiceBytes);
   }
 
   add(source: SourceCounts): this {
-    if (isReadWhole(source)) this.#heldBytes += source.sizeBytes;
+    if (isReadWhole(source)) this.#wholeBlockBytes += source.sizeBytes;
     const shares = source.kind.type === "segment" ? SEGMENT_SHARES : WHOLE_SHARES;
     for (const dataset of source.datasets) {
       const key = `${dataset.tenant}/${dataset.service}`;

@@ -1,4 +1,4 @@
-import { isLog, type BlockMeta, type DatasetMeta, type SectionKind } from "../block-meta.ts";
+import { isUnmerged, type BlockMeta, type DatasetMeta, type SectionKind } from "../block-meta.ts";
 import { fetchStoredSections, type RangeReader, sectionOf, type StoredSection } from "../dataset-reader.ts";
 import { DATASET_SECTIONS } from "../decode-dataset.ts";
 
@@ -23,11 +23,13 @@ export class SourceReader {
    */
   #whole: Promise<Uint8Array> | undefined;
   #bytesRead = 0;
-  readonly #heldSampleBytes: number;
+  readonly #maxPrefetchedBytes: number;
 
-  /** @param heldSampleBytes - samples of up to this size are fetched with the rest of a dataset. */
-  constructor(meta: BlockMeta, reader: RangeReader, heldSampleBytes: number) {
-    this.#heldSampleBytes = heldSampleBytes;
+  /**
+   * @param maxPrefetchedBytes - samples of up to this size are fetched with the rest of a dataset.
+   */
+  constructor(meta: BlockMeta, reader: RangeReader, maxPrefetchedBytes: number) {
+    this.#maxPrefetchedBytes = maxPrefetchedBytes;
     this.#meta = meta;
     this.#reader = reader;
   }
@@ -55,9 +57,9 @@ export class SourceReader {
   }
 
   #kindsOf(dataset: DatasetMeta): readonly SectionKind[] {
-    if (isLog(dataset)) return ["batches"];
+    if (isUnmerged(dataset)) return ["batches"];
     const { sizeBytes } = sectionOf(dataset, "samples", this.#meta.id);
-    return sizeBytes <= this.#heldSampleBytes ? [...DATASET_SECTIONS, "samples"] : DATASET_SECTIONS;
+    return sizeBytes <= this.#maxPrefetchedBytes ? [...DATASET_SECTIONS, "samples"] : DATASET_SECTIONS;
   }
 
   /** Reads from storage, bypassing the cached bytes. */

@@ -2,11 +2,11 @@ import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 import { BlockWriter } from "../block-writer.ts";
 import { namesProblem } from "../indexed-labels.ts";
 import type { MergedBlock, MergeSource } from "../merge/block-merge.ts";
-import type { PartSink } from "../part-sink.ts";
+import type { ByteSink } from "../byte-sink.ts";
 import type { RollupPeriod } from "../block-kind.ts";
 import { ServiceRollup } from "./service-rollup.ts";
 
-export interface RollupInput<Sink extends PartSink> {
+export interface RollupInput<Sink extends ByteSink> {
   /** All blocks of one tenant that overlap the period. None may be a segment. */
   readonly sources: readonly MergeSource[];
   readonly period: RollupPeriod;
@@ -30,7 +30,7 @@ export interface RollupInput<Sink extends PartSink> {
  * @throws {FaultySourcesError} with the first source that is missing, corrupt or unreadable.
  * @remarks This function is CPU-bound, so call it in a worker thread.
  */
-export async function rollUp<Sink extends PartSink>(
+export async function rollUp<Sink extends ByteSink>(
   input: RollupInput<Sink>,
   signal: AbortSignal,
 ): Promise<MergedBlock<Sink> | undefined> {

@@ -48,7 +48,7 @@ interface SourceSamples {
  * Drawing from each row separately lets random errors add up. So we draw this many times the wanted
  * samples, and `downsample` later reduces them in a way that cancels errors.
  */
-const UNBALANCED_EXCESS = 16;
+const OVERSAMPLING_FACTOR = 16;
 
 /** @throws {FaultySourcesError} if the source is missing, corrupt or unreadable. */
 export function readSourceRows(
@@ -56,7 +56,7 @@ export function readSourceRows(
   period: TimeSpan,
   signal: AbortSignal,
 ): Promise<SourceRows> {
-  return blaming(source, signal, async () => {
+  return withSourceFaults(source, signal, async () => {
     const sections = await fetchSections(source.meta, ["series", "profiles"], source, signal);
     const index = decodeSeriesSection(sections.get("series")!);
     const stored = decodeProfiles(sections.get("profiles")!, {
@@ -89,7 +89,7 @@ export function readSourceSamples(
   wanted: WantedSamples,
   signal: AbortSignal,
 ): Promise<SourceSamples> {
-  return blaming(source, signal, async () => {
+  return withSourceFaults(source, signal, async () => {
     const subsampled = await fromSubsample(source, wanted, signal).catch(() => undefined);
     return subsampled ?? fromSamples(source, wanted, signal);
   });
@@ -136,7 +136,7 @@ async function fromSamples(
       const order = inOrder.subarray(0, rows.firstSample[row + 1]! - first);
       const seed = seedOf(rows, row, ordinals.set(type, (ordinals.get(type) ?? 0) + 1).get(type)!);
       const samplingInterval =
-        wanted.samplingIntervalOf(row) / (list.count < MAX_RETAINED_SAMPLES ? UNBALANCED_EXCESS : 1);
+        wanted.samplingIntervalOf(row) / (list.count < MAX_RETAINED_SAMPLES ? OVERSAMPLING_FACTOR : 1);
       list.draw(samples, { key: wanted.keys[row]!, first, order }, { samplingInterval, seed });
     }
   }
@@ -148,7 +148,11 @@ async function readSymbols(source: RollupSource, signal: AbortSignal): Promise<S
   return decodeSymbols(sections.get("symbols")!, decodeNames(sections.get("names")!));
 }
 
-async function blaming<T>({ block }: RollupSource, signal: AbortSignal, read: () => Promise<T>): Promise<T> {
+async function withSourceFaults<T>(
+  { block }: RollupSource,
+  signal: AbortSignal,
+  read: () => Promise<T>,
+): Promise<T> {
   try {
     return await read();
   } catch (error) {

@@ -45,7 +45,7 @@ const MAX_LABEL_VALUES = 10_000;
 const JOB_BYTES = { perRetainedSample: 256, perStack: 160 };
 const ROWS_SHARE = 1 / 4;
 /** The memory needed to infer the duration of a row whose profile states none. */
-const UNSTATED_ROW_BYTES = 64;
+const INFERENCE_BYTES_PER_ROW = 64;
 const MAX_ATTEMPTS = 8;
 
 /** The dataset's counts have 32 bits. */
@@ -66,9 +66,9 @@ export class ServiceRollup {
   /** The counts of the source profiles, from which planners predict the cost of an exact query. */
   readonly #counts = { seriesCount: 0, profileCount: 0, sampleCount: 0, stacktraceCount: 0, symbolBytes: 0 };
   readonly #times = { minTimeMs: Infinity, maxTimeMs: 0 };
-  readonly #holds = new DurationInferrer();
+  readonly #inferrer = new DurationInferrer();
   readonly #inferred = new Map<RollupSource, () => Uint32Array>();
-  #unstatedCount = 0;
+  #rowsToInferCount = 0;
 
   /** @param sources - sorted by their start. */
   constructor(
@@ -85,7 +85,7 @@ export class ServiceRollup {
     for (const source of this.#sources) {
       const rows = await readSourceRows(source, this.#job.period, this.#signal);
       this.#count(source, rows);
-      this.#collectUnstated(source, rows);
+      this.#collectWithoutDuration(source, rows);
     }
     if (this.#counts.profileCount === 0) return;
     const { tenant, service } = this.#sources[0]!.meta;
@@ -95,15 +95,15 @@ export class ServiceRollup {
   }
 
   /**
-   * Collects the rows without a duration, to infer their holds (the time until the next profile is
-   * due) from all sources together. A source that exceeds the memory for this is inferred alone.
+   * Collects the rows without a duration, to infer their durations from all sources together. A
+   * source that exceeds the memory for this is inferred alone.
    */
-  #collectUnstated(source: RollupSource, part: SourceRows): void {
+  #collectWithoutDuration(source: RollupSource, part: SourceRows): void {
     const typed = typedRows(part);
-    const unstated = new Intervals(typed).rowsWithoutDuration(sequence(part.rows.count));
-    this.#unstatedCount += unstated.length;
-    if (this.#unstatedCount * UNSTATED_ROW_BYTES <= ROWS_SHARE * this.#job.memoryBytes)
-      this.#inferred.set(source, this.#holds.add(typed, unstated));
+    const withoutDuration = new Intervals(typed).rowsWithoutDuration(sequence(part.rows.count));
+    this.#rowsToInferCount += withoutDuration.length;
+    if (this.#rowsToInferCount * INFERENCE_BYTES_PER_ROW <= ROWS_SHARE * this.#job.memoryBytes)
+      this.#inferred.set(source, this.#inferrer.add(typed, withoutDuration));
   }
 
   #count({ meta }: RollupSource, { index, rows, selected, typeOf }: SourceRows): void {

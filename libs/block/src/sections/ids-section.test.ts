@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { Section } from "../block-meta.ts";
 import { ANY_SPAN, fetchPagesWithIds, IdsWriter } from "./ids-section.ts";
 import type { StoredRows } from "./profiles-section.ts";
-import { NO_LINES } from "./samples-section.ts";
+import { NO_SAMPLES } from "./samples-section.ts";
 
 const never = new AbortController().signal;
 const range = (count: number, first = 0): number[] => Array.from({ length: count }, (_, i) => first + i);
@@ -15,8 +15,8 @@ function idsOf(numbers: readonly number[]): Uint8Array {
 function sectionOf(pages: readonly (readonly number[])[]): Uint8Array {
   const writer = new IdsWriter();
   for (const spans of pages)
-    writer.addPage({ ...NO_LINES, spanId: spans.length > 0 ? idsOf(spans) : undefined });
-  return writer.finish([], { rows: { count: 0 }, places: {}, pages } as unknown as StoredRows).raw;
+    writer.addPage({ ...NO_SAMPLES, spanId: spans.length > 0 ? idsOf(spans) : undefined });
+  return writer.finish([], { rows: { count: 0 }, positions: {}, pages } as unknown as StoredRows).raw;
 }
 
 function find(bytes: Uint8Array, id: Uint8Array): Promise<number[]> {

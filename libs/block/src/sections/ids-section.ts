@@ -42,7 +42,7 @@ export class IdsWriter {
   }
 
   /** Adds the IDs of the rows and of their labels, and returns the section. */
-  finish(series: readonly Series[], { rows, places, pages }: StoredRows): EncodedSection {
+  finish(series: readonly Series[], { rows, positions, pages }: StoredRows): EncodedSection {
     const labeled = series.map(({ labels }) =>
       labels
         .filter(({ name }) => ID_LABELS.has(name))
@@ -50,7 +50,7 @@ export class IdsWriter {
     );
     const ofRows = this.#pages.map((): number[] => []);
     for (let row = 0; row < rows.count; row++)
-      ofRows[places.page?.[row] ?? 0]?.push(
+      ofRows[positions.page?.[row] ?? 0]?.push(
         hashOf(rows.profileId, 16 * row, 16),
         ...labeled[rows.series[row]!]!,
       );
@@ -71,8 +71,8 @@ export async function fetchPagesWithIds(
   signal: AbortSignal,
 ): Promise<number[]> {
   const pieceCount = Math.ceil(section.sizeBytes / PIECE_BYTES);
-  const places = ids.map((id) => placeOf(hashOf(id), pieceCount));
-  const wanted = [...Map.groupBy(places, Math.floor)];
+  const positions = ids.map((id) => placeOf(hashOf(id), pieceCount));
+  const wanted = [...Map.groupBy(positions, Math.floor)];
   const sizeBytes = Math.min(PIECE_BYTES, section.sizeBytes);
   const pieces = wanted.map(([piece]) => ({
     ...section,
@@ -85,7 +85,7 @@ export async function fetchPagesWithIds(
   );
 }
 
-function pagesInPiece(bytes: Uint8Array, piece: number, places: readonly number[]): number[] {
+function pagesInPiece(bytes: Uint8Array, piece: number, positions: readonly number[]): number[] {
   const content = bytes.subarray(CRC_BYTES);
   if (
     content.length === 0 ||
@@ -94,7 +94,7 @@ function pagesInPiece(bytes: Uint8Array, piece: number, places: readonly number[
     throw new DataLossError(`block: section is corrupt: section=ids piece=${piece}`);
   const reader = new SectionReader(content, "ids");
   const [pageCount, listedCount, slotCount] = [reader.uint(), reader.uint(), reader.uint()];
-  const slots = new Set(places.map((place) => Math.floor((place - piece) * slotCount)));
+  const slots = new Set(positions.map((place) => Math.floor((place - piece) * slotCount)));
   const pages = Array.from({ length: pageCount - listedCount }, (_, i) => listedCount + i);
   for (let left = reader.count(), entry = 0; left > 0; left--) {
     entry += reader.uint();

@@ -9,31 +9,28 @@ import { asInt32, asUint32, float64, idColumns, int32, joinIds } from "../codec/
 export interface StoredRows {
   /** `firstSample` counts the samples of all earlier rows, whichever pages they are in. */
   readonly rows: RowColumns;
-  readonly places: RowPlaces;
-  readonly pages: readonly PagePlace[];
+  readonly positions: RowPositions;
+  readonly pages: readonly PageExtent[];
 }
 
-/**
- * Where each row's samples lie. A page is a Parquet row group of the `samples` section, and a line
- * is the index of an entry in that page.
- */
-interface RowPlaces {
+/** Where each row's samples lie. A page is a Parquet row group of the `samples` section. */
+interface RowPositions {
   /** Undefined if there is only one page. */
   readonly page: Uint32Array | undefined;
-  /** The first line with the row's stack traces, spans and traces. */
-  readonly stackLine: Uint32Array;
-  /** The first line with the row's values. It never comes before `stackLine`. */
-  readonly valueLine: Uint32Array;
+  /** The index in the page of the row's stack traces, spans and traces. */
+  readonly stackIndex: Uint32Array;
+  /** The index in the page of the row's values. It never comes before `stackIndex`. */
+  readonly valueIndex: Uint32Array;
   /** The number by which the stored values are multiplied. Undefined if it is always 1. */
-  readonly unit: Float64Array | undefined;
+  readonly divisor: Float64Array | undefined;
 }
 
 /** A row group in `samples`. If there is only one, its section's size and checksum apply. */
-export interface PagePlace {
+export interface PageExtent {
   readonly offset: number;
   readonly sizeBytes: number;
   readonly crc: number;
-  readonly lineCount: number;
+  readonly entryCount: number;
 }
 
 /**
@@ -65,19 +62,22 @@ export function encodeProfiles(stored: StoredRows): Uint8Array {
       { name: "set_profiles", data: asInt32(rows.summed.setProfiles), encoding: "RLE_DICTIONARY" },
     );
   }
-  return encodeParquet([...columns, ...placeColumns(stored)]);
+  return encodeParquet([...columns, ...positionColumns(stored)]);
 }
 
-function placeColumns({ places: { page, stackLine, valueLine, unit }, pages }: StoredRows): ParquetColumn[] {
+function positionColumns({
+  positions: { page, stackIndex, valueIndex, divisor },
+  pages,
+}: StoredRows): ParquetColumn[] {
   const columns: ParquetColumn[] = [];
   const add = (name: string, data: Uint32Array, encoding: ParquetColumn["encoding"]): number =>
     columns.push({ name, data: asInt32(data), encoding });
-  add("value_line", valueLine, "DELTA_BINARY_PACKED");
-  if (stackLine.some((line, row) => line !== valueLine[row]))
-    add("stack_line", stackLine, "DELTA_BINARY_PACKED");
-  if (unit) columns.push({ name: "unit", data: unit, encoding: "DICTIONARY_OR_SPLIT" });
+  add("value_line", valueIndex, "DELTA_BINARY_PACKED");
+  if (stackIndex.some((index, row) => index !== valueIndex[row]))
+    add("stack_line", stackIndex, "DELTA_BINARY_PACKED");
+  if (divisor) columns.push({ name: "unit", data: divisor, encoding: "DICTIONARY_OR_SPLIT" });
   if (page) {
-    const ofPage = (field: keyof PagePlace): Uint32Array => page.map((index) => pages[index]![field]);
+    const ofPage = (field: keyof PageExtent): Uint32Array => page.map((index) => pages[index]![field]);
     add("page", page, "DELTA_BINARY_PACKED");
     add("page_size", ofPage("sizeBytes"), "RLE_DICTIONARY");
     add("page_crc", ofPage("crc"), "RLE_DICTIONARY");
@@ -99,16 +99,16 @@ export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samp
   firstSample.set(int32(columns, "first_sample"));
   firstSample[count] = counts.samples;
   const rows = rowsOf(columns, firstSample, float64(columns, "period"));
-  const valueLine = asUint32(int32(columns, "value_line"));
-  const places: RowPlaces = {
+  const valueIndex = asUint32(int32(columns, "value_line"));
+  const positions: RowPositions = {
     page: columns.has("page") ? asUint32(int32(columns, "page")) : undefined,
-    stackLine: columns.has("stack_line") ? asUint32(int32(columns, "stack_line")) : valueLine,
-    valueLine,
-    unit: columns.has("unit") ? float64(columns, "unit") : undefined,
+    stackIndex: columns.has("stack_line") ? asUint32(int32(columns, "stack_line")) : valueIndex,
+    valueIndex,
+    divisor: columns.has("unit") ? float64(columns, "unit") : undefined,
   };
   checkRows(rows, counts.series);
-  checkUnits(places);
-  return { rows, places, pages: pagesOf(rows, places, columns) };
+  checkDivisors(positions);
+  return { rows, positions, pages: pagesOf(rows, positions, columns) };
 }
 
 /**
@@ -160,37 +160,41 @@ function rowsOf(columns: ParquetColumns, firstSample: Uint32Array, period: Float
   };
 }
 
-/** Gathers what the rows say about their pages. A page ends with the last line that a row uses. */
+/** Gathers what the rows say about their pages. A page ends with the last entry that a row uses. */
 function pagesOf(
   { count, firstSample }: RowColumns,
-  places: RowPlaces,
+  positions: RowPositions,
   columns: ParquetColumns,
-): PagePlace[] {
-  const sizes = places.page && asUint32(int32(columns, "page_size"));
-  const crcs = places.page && asUint32(int32(columns, "page_crc"));
-  const pages: ({ row: number; lineCount: number } | undefined)[] = [undefined];
+): PageExtent[] {
+  const sizes = positions.page && asUint32(int32(columns, "page_size"));
+  const crcs = positions.page && asUint32(int32(columns, "page_crc"));
+  const pages: ({ row: number; entryCount: number } | undefined)[] = [undefined];
   for (let row = 0; row < count; row++) {
-    const index = places.page?.[row] ?? 0;
-    const end = places.valueLine[row]! + firstSample[row + 1]! - firstSample[row]!;
-    if (index >= count || end > firstSample[count]! || places.stackLine[row]! > places.valueLine[row]!)
+    const index = positions.page?.[row] ?? 0;
+    const end = positions.valueIndex[row]! + firstSample[row + 1]! - firstSample[row]!;
+    if (
+      index >= count ||
+      end > firstSample[count]! ||
+      positions.stackIndex[row]! > positions.valueIndex[row]!
+    )
       throw new DataLossError(`block: row refers to unknown samples: section=profiles row=${row}`);
-    const page = (pages[index] ??= { row, lineCount: 0 });
-    page.lineCount = Math.max(page.lineCount, end);
+    const page = (pages[index] ??= { row, entryCount: 0 });
+    page.entryCount = Math.max(page.entryCount, end);
   }
   let end = MAGIC.length;
   return Array.from(pages, (page, index) => {
     if (!page) throw new DataLossError(`block: page has no rows: section=profiles page=${index}`);
     const [offset, sizeBytes] = [end, sizes?.[page.row] ?? 0];
     end += sizeBytes;
-    return { offset, sizeBytes, crc: crcs?.[page.row] ?? 0, lineCount: page.lineCount };
+    return { offset, sizeBytes, crc: crcs?.[page.row] ?? 0, entryCount: page.entryCount };
   });
 }
 
-function checkUnits({ unit }: RowPlaces): void {
-  if (!unit) return;
-  for (let row = 0; row < unit.length; row++) {
-    if (!(unit[row]! >= 1 && unit[row]! < WORD))
-      throw new DataLossError(`block: unit out of range: section=profiles row=${row}`);
+function checkDivisors({ divisor }: RowPositions): void {
+  if (!divisor) return;
+  for (let row = 0; row < divisor.length; row++) {
+    if (!(divisor[row]! >= 1 && divisor[row]! < WORD))
+      throw new DataLossError(`block: divisor out of range: section=profiles row=${row}`);
   }
 }
 

@@ -8,7 +8,7 @@ import fc from "fast-check";
 import { parquetMetadata, parquetReadObjects } from "hyparquet";
 import { blockId, never, readerOf } from "../../test/support/merge-fixture.ts";
 import { DATASET_SECTIONS, decodeDataset } from "../decode-dataset.ts";
-import { BlockWriter, fetchSections, MemoryPartSink, readSamplePages, type PageSource } from "../index.ts";
+import { BlockWriter, fetchSections, MemorySink, readSamplePages, type PageSource } from "../index.ts";
 import { decodeProfiles, encodeProfiles } from "./profiles-section.ts";
 import { kindOfLevel } from "../block-kind.ts";
 
@@ -32,7 +32,7 @@ async function store(
   columns: ProfileColumns,
   pageValues = 1_000,
 ): Promise<PageSource & { bytes: Uint8Array }> {
-  const sink = new MemoryPartSink();
+  const sink = new MemorySink();
   const writer = new BlockWriter({ tenant: "acme", shard: 1, kind: kindOfLevel(1), createdBy: "" }, sink, {
     pageValues,
   });
@@ -124,9 +124,9 @@ describe("pages of samples", () => {
       values: [0, 1, 0],
     },
     { name: "the low parts", rows: [one(2n ** 53n), one(2n ** 54n)], stacks: [0, 0], values: [0, 1] },
-  ])("share lines between rows that have in common: $name", async ({ rows, stacks, values }) => {
-    const { stackLine, valueLine } = (await store(columnsOf(rows))).stored.places;
-    expect([[...stackLine], [...valueLine]]).toEqual([stacks, values]);
+  ])("share entries between rows that have in common: $name", async ({ rows, stacks, values }) => {
+    const { stackIndex, valueIndex } = (await store(columnsOf(rows))).stored.positions;
+    expect([[...stackIndex], [...valueIndex]]).toEqual([stacks, values]);
   });
 
   it.each([
@@ -140,7 +140,7 @@ describe("pages of samples", () => {
       ),
       3,
     );
-    expect([...stored.places.page!]).toEqual(want);
+    expect([...stored.positions.page!]).toEqual(want);
   });
 
   it("are the row groups of a Parquet file, even if only some have spans or large values", async () => {
@@ -191,12 +191,12 @@ describe("pages of samples", () => {
   });
 
   it.each([
-    { name: "lines beyond all samples", change: { valueLine: Uint32Array.of(0, 0, 7) } },
-    { name: "later stack traces", change: { stackLine: Uint32Array.of(0, 0, 1) } },
+    { name: "entries beyond all samples", change: { valueIndex: Uint32Array.of(0, 0, 7) } },
+    { name: "later stack traces", change: { stackIndex: Uint32Array.of(0, 0, 1) } },
     { name: "pages with a gap", change: { page: Uint32Array.of(0, 0, 2) } },
   ])("are rejected if the rows refer to $name", async ({ change }) => {
     const { stored } = await threePages();
-    const bytes = encodeProfiles({ ...stored, places: { ...stored.places, ...change } });
+    const bytes = encodeProfiles({ ...stored, positions: { ...stored.positions, ...change } });
     expect(() => decodeProfiles(bytes, { series: 3, samples: 9 })).toThrow(DataLossError);
   });
 

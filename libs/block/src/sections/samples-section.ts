@@ -1,8 +1,7 @@
 /**
  * The `samples` section is a Parquet file whose row groups are the dataset's pages. The `profiles`
  * section says where each page lies and where each row's samples lie in it, so a reader needs
- * neither the file's footer nor any other page. A "row" is what one profile has for one series, so
- * we call the entries of a page "lines".
+ * neither the file's footer nor any other page.
  */
 import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -26,7 +25,7 @@ export interface StoredPage {
   readonly selected: Uint32Array;
 }
 
-export const NO_LINES: SampleColumns = {
+export const NO_SAMPLES: SampleColumns = {
   count: 0,
   stacktrace: new Uint32Array(),
   value: { low: new Float64Array(), high: undefined },
@@ -34,7 +33,7 @@ export const NO_LINES: SampleColumns = {
   traceId: undefined,
 };
 
-/** Returns the Parquet columns for the lines of a page, whose stack traces are delta-encoded. */
+/** Returns the Parquet columns for the entries of a page, whose stack traces are delta-encoded. */
 export function pageColumns({ stacktrace, value, spanId, traceId }: SampleColumns): ParquetColumn[] {
   const columns: ParquetColumn[] = [
     { name: "stacktrace_delta", data: asInt32(stacktrace), encoding: "BYTE_STREAM_SPLIT" },
@@ -72,32 +71,36 @@ export function decodeSamplePage(
   firstSample: Uint32Array,
   memory: Memory,
 ): SamplePage {
-  const { rows, places, pages } = dataset.stored;
-  const lines = decodeLines(places.page ? bytes : onlyRowGroup(bytes), pages[page]!.lineCount, memory);
+  const { rows, positions, pages } = dataset.stored;
+  const entries = decodeEntries(
+    positions.page ? bytes : onlyRowGroup(bytes),
+    pages[page]!.entryCount,
+    memory,
+  );
   let count = 0;
   for (const row of selected) {
     firstSample[row] = count;
     firstSample[row + 1] = count += rows.firstSample[row + 1]! - rows.firstSample[row]!;
   }
-  const result = { rows: { ...rows, firstSample }, selected, samples: emptySamples(count, lines, memory) };
-  for (const row of selected) expandRow(row, lines, dataset, result);
+  const result = { rows: { ...rows, firstSample }, selected, samples: emptySamples(count, entries, memory) };
+  for (const row of selected) expandRow(row, entries, dataset, result);
   return result;
 }
 
 /** Allocates the columns that the page has. */
-function emptySamples(count: number, lines: SampleColumns, memory: Memory): SampleColumns {
-  const high = lines.value.high ? memory.float64(count) : undefined;
+function emptySamples(count: number, entries: SampleColumns, memory: Memory): SampleColumns {
+  const high = entries.value.high ? memory.float64(count) : undefined;
   return {
     count,
     stacktrace: memory.uint32(count),
     value: { low: memory.float64(count), high },
-    spanId: lines.spanId ? memory.uint8(count * 8) : undefined,
-    traceId: lines.traceId ? memory.uint8(count * 16) : undefined,
+    spanId: entries.spanId ? memory.uint8(count * 8) : undefined,
+    traceId: entries.traceId ? memory.uint8(count * 16) : undefined,
   };
 }
 
-function decodeLines(bytes: Uint8Array, count: number, memory: Memory): SampleColumns {
-  if (count === 0) return NO_LINES;
+function decodeEntries(bytes: Uint8Array, count: number, memory: Memory): SampleColumns {
+  if (count === 0) return NO_SAMPLES;
   const columns = decodeRowGroup(bytes, { section: "samples", rowCount: count, columnTypes }, memory);
   const high = columns.has("value_high") ? float64(columns, "value_high") : undefined;
   return {
@@ -111,29 +114,30 @@ function decodeLines(bytes: Uint8Array, count: number, memory: Memory): SampleCo
 
 function expandRow(
   row: number,
-  lines: SampleColumns,
-  { stored: { places }, stacktraceCount }: PagedDataset,
+  entries: SampleColumns,
+  { stored: { positions }, stacktraceCount }: PagedDataset,
   { rows, samples }: Omit<SamplePage, "selected">,
 ): void {
   const to = rows.firstSample[row]!;
   const count = rows.firstSample[row + 1]! - to;
-  const stacksAt = places.stackLine[row]!;
-  const valuesAt = places.valueLine[row]!;
-  const unit = places.unit?.[row] ?? 1;
-  const deltas = lines.stacktrace;
-  const quotients = lines.value.low;
+  const stacksAt = positions.stackIndex[row]!;
+  const valuesAt = positions.valueIndex[row]!;
+  const divisor = positions.divisor?.[row] ?? 1;
+  const deltas = entries.stacktrace;
+  const quotients = entries.value.low;
   const { stacktrace } = samples;
   const { low, high } = samples.value;
   let last = 0;
   for (let i = 0; i < count; i++) {
     stacktrace[to + i] = last += deltas[stacksAt + i]!;
-    low[to + i] = quotients[valuesAt + i]! * unit;
+    low[to + i] = quotients[valuesAt + i]! * divisor;
   }
   // The differences are unsigned, so the last stack trace is the largest.
   if (last >= stacktraceCount)
     throw new DataLossError(`block: sample refers to an unknown stack trace: section=samples row=${row}`);
-  if (lines.value.high) high!.set(lines.value.high.subarray(valuesAt, valuesAt + count), to);
-  if (lines.spanId) samples.spanId!.set(lines.spanId.subarray(stacksAt * 8, (stacksAt + count) * 8), to * 8);
-  if (lines.traceId)
-    samples.traceId!.set(lines.traceId.subarray(stacksAt * 16, (stacksAt + count) * 16), to * 16);
+  if (entries.value.high) high!.set(entries.value.high.subarray(valuesAt, valuesAt + count), to);
+  if (entries.spanId)
+    samples.spanId!.set(entries.spanId.subarray(stacksAt * 8, (stacksAt + count) * 8), to * 8);
+  if (entries.traceId)
+    samples.traceId!.set(entries.traceId.subarray(stacksAt * 16, (stacksAt + count) * 16), to * 16);
 }

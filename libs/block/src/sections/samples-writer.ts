@@ -3,10 +3,10 @@ import { exactToBigInt, grown, type Memory } from "@hearth/columns";
 import { invariant } from "@hearth/errors";
 import { compareProfiles, type RowColumns, type SamplePage } from "@hearth/profile";
 import { ParquetFile } from "../codec/parquet-writer.ts";
-import type { PartSink } from "../part-sink.ts";
+import type { ByteSink } from "../byte-sink.ts";
 import { IdsWriter } from "./ids-section.ts";
-import { PageLines } from "./page-lines.ts";
-import type { PagePlace, StoredRows } from "./profiles-section.ts";
+import { PageBuilder } from "./page-builder.ts";
+import type { PageExtent, StoredRows } from "./profiles-section.ts";
 import { pageColumns } from "./samples-section.ts";
 
 /** A page (row group) ends with the profile that brings it to this many values, 1.5 MB decoded. */
@@ -14,8 +14,8 @@ export const PAGE_VALUES = 1 << 17;
 /** A page that has grown to this many times its size ends even within a profile. */
 const MAX_OVERSIZE = 4;
 
-/** Where each row's samples lie, kept until the section ends. A line is an entry of a page. */
-const FIELDS = { page: 0, stackLine: 1, valueLine: 2, count: 3 };
+/** Where each row's samples lie, kept until the section ends. */
+const FIELDS = { page: 0, stackIndex: 1, valueIndex: 2, count: 3 };
 const FIELD_COUNT = 4;
 
 /** Streams the `samples` section of a dataset to a sink, and holds only one page. */
@@ -24,22 +24,22 @@ export class SamplesWriter {
   readonly #memory: Memory;
   readonly #pageValues: number;
   readonly #file: ParquetFile;
-  readonly #lines: PageLines;
-  readonly #pages: PagePlace[] = [];
+  readonly #page: PageBuilder;
+  readonly #pages: PageExtent[] = [];
   #fields: Uint32Array;
   /** For each row, the common divisor by which its stored values were divided. */
-  #units: Float64Array;
+  #divisors: Float64Array;
   /** The number of values in the open page, including those that rows share. */
   #valueCount = 0;
   #latest: { readonly rows: RowColumns; readonly row: number } | undefined;
 
-  constructor(sink: PartSink, memory: Memory, pageValues = PAGE_VALUES) {
+  constructor(sink: ByteSink, memory: Memory, pageValues = PAGE_VALUES) {
     this.#memory = memory;
     this.#pageValues = pageValues;
     this.#file = new ParquetFile(sink);
-    this.#lines = new PageLines(memory);
+    this.#page = new PageBuilder(memory);
     this.#fields = memory.uint32(0);
-    this.#units = memory.float64(0);
+    this.#divisors = memory.float64(0);
   }
 
   /**
@@ -62,7 +62,7 @@ export class SamplesWriter {
     for (const row of order) {
       if (sizeOf(row) > 0 && this.#isFullBefore(rows, row)) this.#endPage();
       this.#addRow(page, row, keys?.[row] ?? row);
-      onRow?.(row, keys?.[row] ?? row, this.#lines.order);
+      onRow?.(row, keys?.[row] ?? row, this.#page.order);
     }
   }
 
@@ -82,20 +82,20 @@ export class SamplesWriter {
     };
     const counts = column(FIELDS.count);
     const firstSample = this.#memory.uint32(rows.count + 1);
-    const unit = this.#memory.float64(rows.count);
+    const divisor = this.#memory.float64(rows.count);
     for (let row = 0; row < rows.count; row++) {
       firstSample[row + 1] = firstSample[row]! + counts[row]!;
-      unit[row] = this.#units[keys?.[row] ?? row]!;
-      invariant(unit[row]! >= 1, "block: the samples of a row were not written");
+      divisor[row] = this.#divisors[keys?.[row] ?? row]!;
+      invariant(divisor[row]! >= 1, "block: the samples of a row were not written");
       invariant(firstSample[row + 1]! >= firstSample[row]!, "block: a dataset has too many samples");
     }
-    const places = {
+    const positions = {
       page: this.#pages.length > 1 ? column(FIELDS.page) : undefined,
-      stackLine: column(FIELDS.stackLine),
-      valueLine: column(FIELDS.valueLine),
-      unit: unit.some((each) => each > 1) ? unit : undefined,
+      stackIndex: column(FIELDS.stackIndex),
+      valueIndex: column(FIELDS.valueIndex),
+      divisor: divisor.some((each) => each > 1) ? divisor : undefined,
     };
-    return { rows: { ...rows, firstSample }, places, pages: this.#pages };
+    return { rows: { ...rows, firstSample }, positions, pages: this.#pages };
   }
 
   #isFullBefore(rows: RowColumns, row: number): boolean {
@@ -106,28 +106,28 @@ export class SamplesWriter {
   }
 
   #addRow({ rows, samples }: SamplePage, row: number, key: number): void {
-    const place = this.#lines.add(samples, rows.firstSample[row]!, rows.firstSample[row + 1]!);
+    const position = this.#page.add(samples, rows.firstSample[row]!, rows.firstSample[row + 1]!);
     invariant(
-      exactToBigInt(this.#lines.total, 0) === exactToBigInt(rows.total, row),
+      exactToBigInt(this.#page.total, 0) === exactToBigInt(rows.total, row),
       "block: samples do not add up to the total of their row",
     );
     const at = key * FIELD_COUNT;
     const fields = (this.#fields = grown(this.#fields, at + FIELD_COUNT, this.#memory));
     fields[at + FIELDS.page] = this.#pages.length;
-    fields[at + FIELDS.stackLine] = place.stackLine;
-    fields[at + FIELDS.valueLine] = place.valueLine;
-    fields[at + FIELDS.count] = place.count;
-    this.#units = grown(this.#units, key + 1, this.#memory);
-    this.#units[key] = place.unit;
-    this.#valueCount += place.count;
+    fields[at + FIELDS.stackIndex] = position.stackIndex;
+    fields[at + FIELDS.valueIndex] = position.valueIndex;
+    fields[at + FIELDS.count] = position.count;
+    this.#divisors = grown(this.#divisors, key + 1, this.#memory);
+    this.#divisors[key] = position.divisor;
+    this.#valueCount += position.count;
     this.#latest = { rows, row };
   }
 
   #endPage(): void {
-    const lines = this.#lines.take();
-    this.ids.addPage(lines);
-    const { offset, bytes } = this.#file.addRowGroup(pageColumns(lines));
-    this.#pages.push({ offset, sizeBytes: bytes.length, crc: crc32(bytes), lineCount: lines.count });
+    const entries = this.#page.drain();
+    this.ids.addPage(entries);
+    const { offset, bytes } = this.#file.addRowGroup(pageColumns(entries));
+    this.#pages.push({ offset, sizeBytes: bytes.length, crc: crc32(bytes), entryCount: entries.count });
     this.#valueCount = 0;
   }
 }

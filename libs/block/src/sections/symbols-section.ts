@@ -60,7 +60,7 @@ export function decodeSymbols(bytes: Uint8Array, names: StringColumn, memory: Me
 }
 
 /**
- * Returns what the metadata of a dataset records about its symbols. A log has one set per batch.
+ * Returns what the metadata of a dataset records about its symbols. There may be one set per batch.
  */
 export function symbolCounts(
   parts: readonly { readonly symbols: Symbols }[],

@@ -3,8 +3,8 @@
  * If each row drew its samples by itself, the errors of all rows would add up. Instead, each row
  * draws 32 times the samples that it wants, and we halve them five times.
  *
- * Halving an odd count needs rounding, so each such count gets two mates: a neighbor in its row,
- * and one in the order of the flame graph. If a count is rounded up, its mates are rounded down.
+ * Halving an odd count needs rounding, so each such count gets two partners: a neighbor in its row,
+ * and one in the order of the flame graph. If a count is rounded up, its partners are rounded down.
  * For example, the counts 3 and 5 of a row become 2 and 2, or 1 and 3. Every row thus keeps exactly
  * half, and a node of an unfiltered graph is off by about one sample, however large it is. Compare
  * Cohen, Cormode and Duffield, "Structure-Aware Sampling" (2011).
@@ -15,7 +15,7 @@ import { depthFirst, renumbered } from "../depth-first.ts";
 import {
   EPSILON,
   retainedCountOf,
-  pickEvenly,
+  sampleSystematically,
   type RetainedSamples,
   seedOf,
   sequence,
@@ -25,8 +25,10 @@ import {
 
 const HALVINGS = 5;
 
-/** Queries rarely select a whole dataset, so errors must cancel within stretches of this length. */
-const STRETCH_MS = 20 * 60_000;
+/**
+ * Queries rarely select a whole dataset, so errors must cancel within time windows of this length.
+ */
+const WINDOW_MS = 20 * 60_000;
 
 /** Downsampling needs the time and the profile type of each row. */
 export interface DownsampledRows {
@@ -50,8 +52,8 @@ export function downsample(
   const { first, stack } = retained;
   const drawn = retained.weight.slice();
   const samplingInterval = new Float64Array(rows.type.length);
-  const [stretches, ordinals] = [new PairInterner(), new Uint32Array(samplingIntervals.length)];
-  const [stretchOf, seeds] = [new Uint32Array(stack.length), new Int32Array(stack.length)];
+  const [windows, ordinals] = [new PairInterner(), new Uint32Array(samplingIntervals.length)];
+  const [windowOf, seeds] = [new Uint32Array(stack.length), new Int32Array(stack.length)];
   for (let row = 0; row < samplingInterval.length; row++) {
     const [start, end, type] = [first[row]!, first[row + 1]!, rows.type[row]!];
     if (start === end) continue;
@@ -60,20 +62,20 @@ export function downsample(
     const available = Math.max(1, Math.floor((total / retained.samplingInterval[row]!) * (1 + EPSILON)));
     const count = Math.min(available, retainedCountOf(total, samplingIntervals[type]!));
     const seed = stableMix(seedOf(rows, row, ordinals[type]!++), count);
-    pickEvenly(values, total, count * 2 ** HALVINGS, seed);
+    sampleSystematically(values, total, count * 2 ** HALVINGS, seed);
     samplingInterval[row] = total / count;
-    stretchOf.fill(stretches.intern(type, (rows.timeMs[row]! / STRETCH_MS) >>> 0), start, end);
+    windowOf.fill(windows.intern(type, (rows.timeMs[row]! / WINDOW_MS) >>> 0), start, end);
     for (let i = start; i < end; i++) seeds[i] = stableMix(seed, i - start);
   }
 
   const counts = new Uint32Array(drawn);
   let byRow = withSamples(sequence(stack.length), counts);
-  let byTree = sortedBy(sortedBy(byRow, renumbered(stack, treeRanks(symbols), heap)), stretchOf);
-  const mates = { inRow: new Uint32Array(stack.length), inTree: new Uint32Array(stack.length) };
+  let byTree = sortedBy(sortedBy(byRow, renumbered(stack, treeRanks(symbols), heap)), windowOf);
+  const partners = { inRow: new Uint32Array(stack.length), inTree: new Uint32Array(stack.length) };
   for (let round = 0; round < HALVINGS; round++) {
-    pairOddCounts(byRow, counts, mates.inRow);
-    pairOddCounts(byTree, counts, mates.inTree);
-    halve(byRow, counts, mates, (entry) => (seeds[entry]! >>> round) & 1);
+    pairOddCounts(byRow, counts, partners.inRow);
+    pairOddCounts(byTree, counts, partners.inTree);
+    halve(byRow, counts, partners, (entry) => (seeds[entry]! >>> round) & 1);
     [byRow, byTree] = [withSamples(byRow, counts), withSamples(byTree, counts)];
   }
 
@@ -91,24 +93,24 @@ function withSamples(entries: Uint32Array, counts: Uint32Array): Uint32Array {
   return entries.subarray(0, kept);
 }
 
-/** Every row has an even number of samples, so no pair crosses the end of a row or of a stretch. */
-function pairOddCounts(order: Uint32Array, counts: Uint32Array, mates: Uint32Array): void {
+/** Every row has an even number of samples, so no pair crosses the end of a row or of a window. */
+function pairOddCounts(order: Uint32Array, counts: Uint32Array, partners: Uint32Array): void {
   let single = -1;
   for (let i = 0; i < order.length; i++) {
     const entry = order[i]!;
     if (counts[entry]! % 2 === 0) continue;
     if (single < 0) single = entry;
     else {
-      mates[entry] = single;
-      mates[single] = entry;
+      partners[entry] = single;
+      partners[single] = entry;
       single = -1;
     }
   }
 }
 
 /**
- * Going from an odd count to its mate in the tree, then to that one's mate in the row, and so on,
- * leads back to the start. Along each such cycle, counts are rounded up and down alternately.
+ * Going from an odd count to its partner in the tree, then to that one's partner in the row, and so
+ * on, leads back to the start. Along each such cycle, counts are rounded up and down alternately.
  */
 function halve(
   entries: Uint32Array,

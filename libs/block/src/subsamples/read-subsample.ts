@@ -5,10 +5,10 @@ import { fetchStored, type RangeReader } from "../dataset-reader.ts";
 import { type Subsample, decodeRetainedSamples } from "./subsamples-section.ts";
 import {
   retainedCountOf,
-  pickEvenly,
+  sampleSystematically,
   type RetainedSamples,
   seedOf,
-  shareOut,
+  apportion,
   sumOf,
 } from "./retained-samples.ts";
 
@@ -63,7 +63,7 @@ export function pageOfRetainedSamples(
     // Most rows of a coarse subsample have one sample, which needs no rounding.
     const total = rows.total.low[row]! - frameless[row]!;
     if (count === start + 1) low[start] = total;
-    else shareOut(low.subarray(start, count), total, seedOf(rows, row, row));
+    else apportion(low.subarray(start, count), total, seedOf(rows, row, row));
     firstSample[row + 1] = count;
   });
   const samples = {
@@ -100,8 +100,8 @@ export function downsamplePage(
     const count = retainedCountOf(total, samplingInterval);
     if (total > 0 && count < values.length) {
       const seed = seedOf(rows, row, row + rows.count * rows.profileId[16 * row + 15]!);
-      pickEvenly(values, total, count, seed);
-      shareOut(values, total, seed);
+      sampleSystematically(values, total, count, seed);
+      apportion(values, total, seed);
     }
     if (total === rows.total.low[row]) continue;
     for (let i = start; i < end; i++) if (numberOf[stacktrace[i]!] === 0) low[i] = value.low[i]!;

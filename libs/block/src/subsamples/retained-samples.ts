@@ -41,7 +41,7 @@ export function retainedCountOf(total: number, samplingInterval: number): number
  *
  * @param total - must be the result of {@link sumOf}, and above 0.
  */
-export function pickEvenly(values: Float64Array, total: number, count: number, seed: number): void {
+export function sampleSystematically(values: Float64Array, total: number, count: number, seed: number): void {
   const start = (seed >>> 12) / 2 ** 20;
   for (let i = 0, sum = 0, given = 0; i < values.length; i++) {
     const reached = Math.floor(((sum += values[i]!) / total) * count + start);
@@ -54,7 +54,7 @@ export function pickEvenly(values: Float64Array, total: number, count: number, s
  * Replaces weights with whole numbers in the same proportions that add up to exactly `total`. It
  * rounds at random, or the first of two samples would get the larger half in every row.
  */
-export function shareOut(weights: Float64Array, total: number, seed: number): void {
+export function apportion(weights: Float64Array, total: number, seed: number): void {
   const all = sumOf(weights);
   const threshold = (stableMix(seed, 1) >>> 0) / 2 ** 32;
   for (let i = 0, sum = 0, given = 0; i < weights.length; i++) {
@@ -114,7 +114,7 @@ export class RetainedSampleList {
     if (total === 0) return this.#recordRow(key, 0, frameless);
     const count = retainedCountOf(total, samplingInterval);
     this.#recordRow(key, total / count, frameless);
-    pickEvenly(values, total, count, seed);
+    sampleSystematically(values, total, count, seed);
     for (let i = 0; i < order.length; i++)
       if (values[i]! > 0) this.#push(key, stacktrace[first + order[i]!]!, (values[i]! * total) / count);
   }

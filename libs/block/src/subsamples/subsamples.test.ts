@@ -5,7 +5,7 @@ import { buildProfileColumns, type RowSketch, stackOf } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import { downsampledBlock, readSubsamples } from "../../test/support/downsampled.ts";
 import { type Subsample, decodeRetainedSamples, encodeRetainedSamples } from "./subsamples-section.ts";
-import { type RetainedSamples, sequence, shareOut, sumOf } from "./retained-samples.ts";
+import { type RetainedSamples, sequence, apportion, sumOf } from "./retained-samples.ts";
 import { downsamplePage } from "./read-subsample.ts";
 import { downsample } from "./downsample.ts";
 
@@ -133,7 +133,7 @@ describe("rounding retained samples to whole numbers", () => {
 
   it.each([0, 2 ** 32 - 1])("keeps the largest total exactly, with the seed %i", (seed) => {
     const weights = Float64Array.of(0, 1, 2, 4, 0);
-    shareOut(weights, 2 ** 52 - 1, seed);
+    apportion(weights, 2 ** 52 - 1, seed);
     expect([sumOf(weights), weights[0], weights[4]]).toEqual([2 ** 52 - 1, 0, 0]);
   });
 });

@@ -1,7 +1,7 @@
 /**
  * Sums the rows of a service by minute or by hour, without the labels that would keep them apart. A
- * sum records its first and last profile and their holds: the time that each profile covers. From
- * these, `Intervals` works out the time range of the sum.
+ * sum records its first and last profile and their durations. From these, `Intervals` works out the
+ * time range of the sum.
  */
 import { ExactSums, WORD } from "@hearth/columns";
 import { fingerprint, labelsOf, type SeriesIndex } from "@hearth/labels";
@@ -53,8 +53,8 @@ interface Sum {
   high: number;
   /** Here, a profile counts once for each of its rows. */
   rowProfiles: number;
-  heldMs: number;
-  /** For a gauge, the sum of each value times its hold. */
+  durationSumMs: number;
+  /** For a gauge, the sum of each value times its duration. */
   area: number;
   /** Here, a profile counts in only one of the sums that it went into. */
   ownProfiles: number;
@@ -67,16 +67,16 @@ export function isProgramLabel(name: string): boolean {
 }
 
 /**
- * Profiles share a sum only if their holds differ by less than this. Otherwise, a recording of 40
- * minutes would be drawn within the minute of an agent's uploads. No usual upload interval is close
- * to a multiple of it, so jitter doesn't split sums.
+ * Profiles share a sum only if their durations differ by less than this. Otherwise, a recording of
+ * 40 minutes would be drawn within the minute of an agent's uploads. No usual upload interval is
+ * close to a multiple of it, so jitter doesn't split sums.
  */
-export const HOLD_CLASS_MS = 22_000;
-const HOLD_CLASS_COUNT = Math.ceil(MAX_EFFECTIVE_DURATION_MS / HOLD_CLASS_MS);
+export const DURATION_BUCKET_MS = 22_000;
+const DURATION_BUCKET_COUNT = Math.ceil(MAX_EFFECTIVE_DURATION_MS / DURATION_BUCKET_MS);
 
 /**
  * @param dataset.resolutionMs - the interval that compaction has summed the rows over, if any.
- * @param inferredMs - each row's inferred hold. By default, `DurationInferrer` uses these rows
+ * @param inferredMs - each row's inferred duration. By default, `DurationInferrer` uses these rows
  *   alone.
  */
 export function measureRows(
@@ -120,7 +120,7 @@ export class RowSummer {
     for (const row of selected) {
       const series = seriesOf(rows.series[row]!);
       const { effectiveDurationMs, isGauge } = intervals.at(row);
-      const kind = series * HOLD_CLASS_COUNT + Math.floor(effectiveDurationMs / HOLD_CLASS_MS);
+      const kind = series * DURATION_BUCKET_COUNT + Math.floor(effectiveDurationMs / DURATION_BUCKET_MS);
       const key = (keys[row] = this.#keys.intern(kind, (rows.timeMs[row]! / this.#intervalMs) >>> 0));
       const sum = (this.#sums[key] ??= emptySum(series));
       sum.firstMs = Math.min(sum.firstMs, (rows.firstTimeMs ?? rows.timeMs)[row]!);
@@ -129,7 +129,7 @@ export class RowSummer {
       sum.low = low < WORD ? low : low - WORD;
       sum.high += (rows.total.high?.[row] ?? 0) + Number(low >= WORD);
       sum.rowProfiles += profilesInRow(rows, row);
-      sum.heldMs += profilesInRow(rows, row) * effectiveDurationMs;
+      sum.durationSumMs += profilesInRow(rows, row) * effectiveDurationMs;
       if (isGauge) sum.area += effectiveDurationMs * rows.total.low[row]!;
       const set = sets[row]!;
       if (firstKeys[set]! < 0) {
@@ -167,7 +167,7 @@ export class RowSummer {
       total,
       durationNanos: Float64Array.from(
         sums,
-        (sum, row) => (1e6 * sum.heldMs * rowProfiles[row]!) / sum.rowProfiles,
+        (sum, row) => (1e6 * sum.durationSumMs * rowProfiles[row]!) / sum.rowProfiles,
       ),
       summed: { rowProfiles, setProfiles },
     };
@@ -211,11 +211,11 @@ export function emptyColumns(
 }
 
 /**
- * A minute mixes instances, and readers know only their mean hold. So the values of a gauge are
- * weighted by their holds, or an instance that uploads more often would count too much.
+ * A minute mixes instances, and readers know only their mean duration. So the values of a gauge are
+ * weighted by their durations, or an instance that uploads more often would count too much.
  */
-function weightedLow({ low, high, area, heldMs, rowProfiles }: Sum): number {
-  return area > 0 && high === 0 ? Math.min(WORD - 1, Math.round(area / (heldMs / rowProfiles))) : low;
+function weightedLow({ low, high, area, durationSumMs, rowProfiles }: Sum): number {
+  return area > 0 && high === 0 ? Math.min(WORD - 1, Math.round(area / (durationSumMs / rowProfiles))) : low;
 }
 
 function emptySum(series: number): Sum {
@@ -226,7 +226,7 @@ function emptySum(series: number): Sum {
     low: 0,
     high: 0,
     rowProfiles: 0,
-    heldMs: 0,
+    durationSumMs: 0,
     area: 0,
     ownProfiles: 0,
   };

@@ -13,7 +13,7 @@ import { typedRows } from "../typed-rows.ts";
 import {
   type BuiltSums,
   emptyColumns,
-  HOLD_CLASS_MS,
+  DURATION_BUCKET_MS,
   isProgramLabel,
   measureRows,
   RowSummer,
@@ -29,10 +29,10 @@ export interface SummedRows {
   /** A query that filters or groups by one of these labels cannot use the sums. */
   readonly droppedLabels: readonly string[];
   /**
-   * Hashes of the summed profiles; see {@link profileMarks}. A rollup (a downsampled copy of a
+   * Hashes of the summed profiles; see {@link profileHashes}. A rollup (a downsampled copy of a
    * whole period) needs none, since no other block is read for its time.
    */
-  readonly marks: Float64Array;
+  readonly hashes: Float64Array;
 }
 
 /** Stored times count from the start of the minute of the dataset's first profile. */
@@ -41,27 +41,29 @@ interface SummedPlace {
   readonly minTimeMs: number;
 }
 
-/** A mark has a minute in its upper 20 bits, so minutes two years apart look the same. */
-const MINUTE_MARK = 2 ** 32;
-const MARK_RANGE = 2 ** 52;
+/**
+ * A profile's hash has its minute in the upper 20 bits, so minutes two years apart look the same.
+ */
+const MINUTE_FACTOR = 2 ** 32;
+const HASH_RANGE = 2 ** 52;
 
 /**
- * Returns "marks": a short hash of each profile's minute and ID, in ascending order. A retried push
- * may put a profile into two blocks, and cannot be taken out of a sum. So a query reads the sums of
- * a dataset only if it has no mark in common with any other dataset.
+ * Returns a short hash of each profile's minute and ID, in ascending order. A retried push may put
+ * a profile into two blocks, and cannot be taken out of a sum. So a query reads the sums of a
+ * dataset only if it has no hash in common with any other dataset.
  */
-export function profileMarks({ timeMs, profileId }: RowColumns): Float64Array {
+export function profileHashes({ timeMs, profileId }: RowColumns): Float64Array {
   const ids = new DataView(profileId.buffer, profileId.byteOffset, profileId.length);
-  const marks = timeMs.map((ms, row) => {
+  const hashes = timeMs.map((ms, row) => {
     let hash = 0;
     for (let at = 16 * row; at < 16 * row + 16; at += 4) hash ^= ids.getInt32(at, true);
-    return markOfMinute(ms) + (hash >>> 0);
+    return hashPrefixOf(ms) + (hash >>> 0);
   });
-  return marks.sort().filter((mark, i) => i === 0 || mark !== marks[i - 1]);
+  return hashes.sort().filter((hash, i) => i === 0 || hash !== hashes[i - 1]);
 }
 
-/** Tells whether two results of {@link profileMarks} have a hash in common. */
-export function marksIntersect(a: Float64Array, b: Float64Array): boolean {
+/** Tells whether two results of {@link profileHashes} have a hash in common. */
+export function hashesIntersect(a: Float64Array, b: Float64Array): boolean {
   for (let i = 0, j = 0; i < a.length && j < b.length;) {
     if (a[i] === b[j]) return true;
     if (a[i]! < b[j]!) i++;
@@ -92,13 +94,13 @@ export function encodeMinutes({ series, rows }: ProfileRows, kind: BlockKind): E
   summer.add(measureRows(dataset));
   const sums = summer.build();
   if (2 * sums.rows.count > rows.count) return [];
-  return [encodeSummedRows(sums, { kind: "minutes", minTimeMs }, profileMarks(rows))];
+  return [encodeSummedRows(sums, { kind: "minutes", minTimeMs }, profileHashes(rows))];
 }
 
 export function encodeSummedRows(
   { series, rows, droppedLabels, linkedSeries }: BuiltSums,
   { kind, minTimeMs }: SummedPlace,
-  marks: Float64Array = new Float64Array(),
+  hashes: Float64Array = new Float64Array(),
 ): EncodedSection {
   const writer = new SectionWriter();
   const index = encodeSeriesSection(series);
@@ -121,9 +123,9 @@ export function encodeSummedRows(
   column((row) => rows.summed!.setProfiles[row]!);
   column((row) => meanDurationMs(rows, row));
 
-  writer.uint(marks.length);
-  for (const [i, mark] of marks.entries())
-    writer.integer((MARK_RANGE + mark - (marks[i - 1] ?? markOfMinute(minTimeMs))) % MARK_RANGE);
+  writer.uint(hashes.length);
+  for (const [i, hash] of hashes.entries())
+    writer.integer((HASH_RANGE + hash - (hashes[i - 1] ?? hashPrefixOf(minTimeMs))) % HASH_RANGE);
   return { kind, raw: writer.written(), compression: "normal" };
 }
 
@@ -154,7 +156,7 @@ export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedP
     summed,
     durationNanos: column(),
   };
-  const marks = column(reader.count());
+  const hashes = column(reader.count());
   reader.end();
 
   const [ids, fingerprints] = [
@@ -169,19 +171,19 @@ export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedP
     rows.durationNanos[row]! *= 1e6 * summed.rowProfiles[row]!;
     // Make up IDs that are equal for sums with profiles in common, as `ProfileCounter` expects.
     ids[4 * row] = timeMs[row]! / SUMMED_INTERVALS_MS[kind];
-    ids[4 * row + 1] = meanDurationMs(rows, row) / HOLD_CLASS_MS;
+    ids[4 * row + 1] = meanDurationMs(rows, row) / DURATION_BUCKET_MS;
     ids[4 * row + 2] = fingerprints[2 * linkedSeries[row]!]!;
     ids[4 * row + 3] = fingerprints[2 * linkedSeries[row]! + 1]!;
   }
-  for (let i = 0, mark = markOfMinute(minTimeMs); i < marks.length; i++)
-    marks[i] = mark = (mark + marks[i]!) % MARK_RANGE;
-  return { index, rows, droppedLabels, marks };
+  for (let i = 0, hash = hashPrefixOf(minTimeMs); i < hashes.length; i++)
+    hashes[i] = hash = (hash + hashes[i]!) % HASH_RANGE;
+  return { index, rows, droppedLabels, hashes };
 }
 
 function previousMs({ series, timeMs }: RowColumns, row: number, minTimeMs: number): number {
   return row > 0 && series[row] === series[row - 1] ? timeMs[row - 1]! : minTimeMs - (minTimeMs % MINUTE_MS);
 }
 
-function markOfMinute(timeMs: number): number {
-  return ((timeMs / MINUTE_MS) & (MARK_RANGE / MINUTE_MARK - 1)) * MINUTE_MARK;
+function hashPrefixOf(timeMs: number): number {
+  return ((timeMs / MINUTE_MS) & (HASH_RANGE / MINUTE_FACTOR - 1)) * MINUTE_FACTOR;
 }

@@ -18,7 +18,7 @@ import {
   type StoredBlock,
 } from "../support/merge-fixture.ts";
 import { readDataset } from "../support/read-dataset.ts";
-import { buildSegment, MemoryPartSink, mergeBlocks } from "../../src/index.ts";
+import { buildSegment, MemorySink, mergeBlocks } from "../../src/index.ts";
 import { readBlockMeta } from "../support/read-block-meta.ts";
 import { kindOfLevel } from "../../src/block-kind.ts";
 
@@ -85,7 +85,7 @@ describe("mergeBlocks", () => {
     );
   });
 
-  it("keeps all rows of logs that are large enough to be freed during the merge", async () => {
+  it("keeps all rows of unmerged datasets that are large enough to be freed during the merge", async () => {
     const rows = [1, 2, 3].map((id): RowSketch => {
       const sample = (i: number) => [`main;work${id * i}`, BigInt(id + i), i % 3] as const;
       return { ...ROW, id, samples: Array.from({ length: 2000 }, (_, i) => sample(i)) };
@@ -96,7 +96,7 @@ describe("mergeBlocks", () => {
       const { bytes } = buildSegment({ id: blockId(number), shard: 7, createdBy: "", datasets });
       return { meta: readBlockMeta(bytes), bytes };
     });
-    const input = { sources: segments.map(sourceOf), openSink: () => new MemoryPartSink() };
+    const input = { sources: segments.map(sourceOf), openSink: () => new MemorySink() };
     const { outputs } = await mergeBlocks(input, never);
     expect(await rowsOf(outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() })))).toEqual(
       rows.map((row) => rowText({ tenant: "acme", service: "shop", row })),
@@ -112,7 +112,7 @@ describe("mergeBlocks", () => {
           const segments = segmentsOf(split);
           const expected = (await merge(segments)).blocks;
           const sources = order.map((index) => sourceOf(segments[index]!));
-          const input = { sources, openSink: () => new MemoryPartSink(), maxReads: 1, pageValues };
+          const input = { sources, openSink: () => new MemorySink(), maxReads: 1, pageValues };
           const { outputs } = await mergeBlocks(input, never);
           expect(outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() }))).toEqual(expected);
         },

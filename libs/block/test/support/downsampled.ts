@@ -9,7 +9,7 @@ import {
   decodeSymbols,
   fetchRetainedSamples,
   fetchSections,
-  MemoryPartSink,
+  MemorySink,
   pageOfRetainedSamples,
   rollUp,
   type RollupPeriod,
@@ -27,7 +27,7 @@ export function downsampledBlock(
   number: number,
   { tenant = "acme", level = 1, shard = 1, isOld = false, pageValues = 1024 } = {},
 ): StoredBlock {
-  const [sink, least] = [new MemoryPartSink(), isOld ? Infinity : 0];
+  const [sink, least] = [new MemorySink(), isOld ? Infinity : 0];
   const options = { pageValues, downsampledFrom: { values: least, rows: least } };
   const writer = new BlockWriter({ tenant, shard, kind: kindOfLevel(level), createdBy: "" }, sink, options);
   for (const [service, own] of Map.groupBy(rows, ({ labels }) => labels["service_name"]!))
@@ -42,7 +42,7 @@ export async function rollupOf(
 ): Promise<StoredBlock | undefined> {
   const entropy = Buffer.from(String(period.startMs).padStart(10).slice(0, 10));
   const input = { sources: blocks.map(sourceOf), period, entropy, memoryBytes };
-  const rollup = await rollUp({ ...input, openSink: () => new MemoryPartSink() }, never);
+  const rollup = await rollUp({ ...input, openSink: () => new MemorySink() }, never);
   return rollup && { meta: rollup.meta, bytes: rollup.sink.build() };
 }
 

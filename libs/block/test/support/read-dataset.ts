@@ -5,10 +5,10 @@ import { OPTIONAL_SECTIONS } from "../../src/block-meta.ts";
 import { decodeDataset } from "../../src/decode-dataset.ts";
 import {
   type DatasetMeta,
-  decodeLogBatches,
-  decodeLogRows,
+  decodeBatches,
+  decodeBatchRows,
   fetchSections,
-  isLog,
+  isUnmerged,
   type RangeReader,
   readSamplePages,
   type SectionKind,
@@ -17,8 +17,8 @@ import {
 const never = new AbortController().signal;
 
 /**
- * Decodes all required sections of a dataset from a block in memory. The batches of a log are
- * merged.
+ * Decodes all required sections of a dataset from a block in memory. The batches of an unmerged
+ * dataset are merged.
  */
 export async function readDataset(object: Uint8Array, dataset: DatasetMeta): Promise<ProfileColumns> {
   const kinds = dataset.sections.map(({ kind }) => kind).filter((kind) => !OPTIONAL_SECTIONS.includes(kind));
@@ -26,9 +26,9 @@ export async function readDataset(object: Uint8Array, dataset: DatasetMeta): Pro
     read: (offset: number, length: number) => Promise.resolve(object.subarray(offset, offset + length)),
   };
   const sections = await fetchSections(dataset, kinds, { reader, block: "b" }, never);
-  if (isLog(dataset)) decodeLogRows(sections.get("rows")!, dataset);
-  return isLog(dataset)
-    ? ProfileMerger.merge(decodeLogBatches(sections.get("batches")!, dataset))
+  if (isUnmerged(dataset)) decodeBatchRows(sections.get("rows")!, dataset);
+  return isUnmerged(dataset)
+    ? ProfileMerger.merge(decodeBatches(sections.get("batches")!, dataset))
     : await readPages(dataset, sections, reader);
 }
 

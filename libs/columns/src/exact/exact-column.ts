@@ -1,4 +1,4 @@
-import { keepShape } from "../keep-shape.ts";
+import { keepHiddenClass } from "../keep-hidden-class.ts";
 import { heap, type Memory } from "../arena.ts";
 
 /**
@@ -97,4 +97,4 @@ export class ExactSums implements ExactColumn {
   }
 }
 
-keepShape(new ExactSums(0));
+keepHiddenClass(new ExactSums(0));

@@ -6,7 +6,7 @@ import { kthLargestOf } from "../kth-largest.ts";
 import type { TreeNodes } from "../tree-builder.ts";
 import { treeTotals } from "../tree.ts";
 import { SketchNodes } from "./sketch-nodes.ts";
-import { type Bounds, decodePins, type Pins, roughValues, type Sketch } from "./sketch.ts";
+import { type Bounds, decodeCandidates, type Candidates, roughValues, type Sketch } from "./sketch.ts";
 
 /**
  * A partial call tree to add to a sketch, which keeps only the heavy nodes (those with the largest
@@ -19,12 +19,12 @@ export interface SketchInput extends TreeNodes {
 export interface SketchOptions {
   /** The number of nodes in the result, or 0 to keep all nodes. */
   readonly maxNodes: number;
-  /** The number of nodes to report, besides pinned ones and ties. A smaller tree stays whole. */
+  /** The number of nodes to report, besides candidates and ties. A smaller tree stays whole. */
   readonly reportNodes: number;
-  /** The number of nodes to hold between partial trees, besides pinned ones. */
-  readonly heldNodes: number;
-  /** In rounds of requests after the first, the "pinned" nodes, which must be counted exactly. */
-  readonly pins?: Pins | undefined;
+  /** The number of nodes to hold between partial trees, besides candidates. */
+  readonly maxBufferedNodes: number;
+  /** In rounds after the first, the candidates for the result, which must be counted exactly. */
+  readonly candidates?: Candidates | undefined;
 }
 
 /**
@@ -51,21 +51,21 @@ const NO_NODE = 0xffff_ffff;
 export class SketchBuilder {
   readonly #options: SketchOptions;
   #sum = new SketchNodes();
-  /** The share of each pinned node's children examined so far. These nodes are first in `#sum`. */
-  readonly #cleared: Float64Array = new Float64Array(0);
+  /** The share of each candidate's children examined so far. These nodes are first in `#sum`. */
+  readonly #examinedShares: Float64Array = new Float64Array(0);
   readonly #pathHashes: Int32Array;
 
   constructor(options: SketchOptions) {
     this.#options = options;
-    if (options.pins) {
-      const { tree, cleared } = decodePins(options.pins);
+    if (options.candidates) {
+      const { tree, examinedShares } = decodeCandidates(options.candidates);
       this.#sum.addNodes(tree);
-      this.#cleared = cleared;
+      this.#examinedShares = examinedShares;
     }
-    this.#pathHashes = new Int32Array(this.#cleared.length);
+    this.#pathHashes = new Int32Array(this.#examinedShares.length);
     const { parent, frame } = this.#sum.nodes;
     const hashOf = this.#hasher(this.#sum.names.view());
-    for (let node = 1; node < this.#cleared.length; node++)
+    for (let node = 1; node < this.#examinedShares.length; node++)
       this.#pathHashes[node] = hashOf(parent[node]!, frame[node]!);
   }
 
@@ -74,21 +74,21 @@ export class SketchBuilder {
   }
 
   add(partial: SketchInput): void {
-    const { maxNodes, heldNodes, pins } = this.#options;
+    const { maxNodes, maxBufferedNodes, candidates } = this.#options;
     const totals = treeTotals(partial.parent, partial.self);
-    if (pins) this.#addSlices(partial, totals, pins.width);
+    if (candidates) this.#addSlices(partial, totals, candidates.width);
     else this.#addHeavy(partial, totals);
-    if (maxNodes === 0 || this.nodeCount <= this.#cleared.length + heldNodes) return;
-    const count = Math.ceil(heldNodes / 2);
+    if (maxNodes === 0 || this.nodeCount <= this.#examinedShares.length + maxBufferedNodes) return;
+    const count = Math.ceil(maxBufferedNodes / 2);
     const heaviest = this.#heaviest({ count, maxExtra: count / 2, keepsTies: false });
     this.#sum = new SketchNodes();
     this.#sum.add(heaviest);
   }
 
   build(): Sketch {
-    const { maxNodes, reportNodes, pins } = this.#options;
+    const { maxNodes, reportNodes, candidates } = this.#options;
     const fits = !this.#sum.hasBounds && this.nodeCount <= reportNodes;
-    const count = pins || fits ? reportNodes : Math.min(reportNodes, SKETCH_MARGIN * maxNodes);
+    const count = candidates || fits ? reportNodes : Math.min(reportNodes, SKETCH_MARGIN * maxNodes);
     return this.#heaviest({
       count: maxNodes === 0 ? Infinity : count,
       maxExtra: reportNodes - count,
@@ -104,9 +104,9 @@ export class SketchBuilder {
    * @param partial - must have distinct names, of which the first is empty, and no total of 0.
    */
   asSketch(partial: SketchInput): Sketch | undefined {
-    const { reportNodes, heldNodes, pins } = this.#options;
-    const isAlone = !pins && this.nodeCount === 1 && !this.#sum.hasBounds;
-    const isWhole = isAlone && partial.parent.length <= Math.min(reportNodes, heldNodes);
+    const { reportNodes, maxBufferedNodes, candidates } = this.#options;
+    const isAlone = !candidates && this.nodeCount === 1 && !this.#sum.hasBounds;
+    const isWhole = isAlone && partial.parent.length <= Math.min(reportNodes, maxBufferedNodes);
     return isWhole && !hasEqualSiblings(partial) ? { tree: partial, bounds: undefined } : undefined;
   }
 
@@ -136,7 +136,7 @@ export class SketchBuilder {
         if (rough[node]! < least) continue;
         const opens =
           rough[node]! >= heavy || rough[node] === roughSelf[node] || sum.nodes.hasChildren(target);
-        sum.held.addFrom(target, opens ? self : totals, node);
+        sum.selfWithFolded.addFrom(target, opens ? self : totals, node);
         if (opens) sum.self.addFrom((own[node] = target), self, node);
         else (hidden = grown(hidden, target + 1))[target]! += rough[node]!;
       }
@@ -146,51 +146,51 @@ export class SketchBuilder {
 
   /** Returns the smallest total that counts as heavy, or 0 if there is room for the whole tree. */
   #heavyTotal(totals: Float64Array): number {
-    const { maxNodes, reportNodes, heldNodes } = this.#options;
+    const { maxNodes, reportNodes, maxBufferedNodes } = this.#options;
     const wide = INPUT_MARGIN * maxNodes;
-    const capacity = Math.min(reportNodes, heldNodes);
+    const capacity = Math.min(reportNodes, maxBufferedNodes);
     if (maxNodes === 0 || (!this.#sum.hasBounds && this.nodeCount + totals.length <= capacity)) return 0;
-    const count = Math.min(wide, Math.floor(heldNodes / 4));
+    const count = Math.min(wide, Math.floor(maxBufferedNodes / 4));
     return kthLargestOf(totals, Math.max(SKETCH_MARGIN * maxNodes, count));
   }
 
-  /** Adds the pinned nodes, and all that lies below those of their children that are examined. */
+  /** Adds the candidates, and all that lies below those of their children that are examined. */
   #addSlices({ names, parent, name, self }: SketchInput, totals: ExactColumn, width: number): void {
     const sum = this.#sum;
-    const cleared = this.#cleared;
+    const examinedShares = this.#examinedShares;
     const [nameOf, hashOf] = [sum.namesFrom(names), this.#hasher(names)];
-    const isExamined = (pin: number, child: number): boolean => {
-      if (sum.nodes.find(pin, nameOf(child)) !== 0) return true;
-      const hash = cleared[pin]! < 1 ? (hashOf(pin, child) >>> 0) / 2 ** 32 : 0;
-      return hash >= cleared[pin]! && hash < cleared[pin]! + width;
+    const isExamined = (candidate: number, child: number): boolean => {
+      if (sum.nodes.find(candidate, nameOf(child)) !== 0) return true;
+      const hash = examinedShares[candidate]! < 1 ? (hashOf(candidate, child) >>> 0) / 2 ** 32 : 0;
+      return hash >= examinedShares[candidate]! && hash < examinedShares[candidate]! + width;
     };
     const rough = roughValues(totals);
     const own = new Uint32Array(parent.length).fill(NO_NODE, 1);
     for (let node = 1; node < own.length; node++) {
       const above = own[parent[node]!]!;
       if (above === NO_NODE || rough[node] === 0) continue;
-      if (above >= cleared.length || isExamined(above, name[node]!)) {
+      if (above >= examinedShares.length || isExamined(above, name[node]!)) {
         own[node] = sum.nodes.child(above, nameOf(name[node]!));
         sum.self.addFrom(own[node]!, self, node);
-        sum.held.addFrom(own[node]!, self, node);
-      } else sum.held.addFrom(above, totals, node);
+        sum.selfWithFolded.addFrom(own[node]!, self, node);
+      } else sum.selfWithFolded.addFrom(above, totals, node);
     }
   }
 
   /**
-   * Returns a function that hashes the path to a pinned node's child, alike in all rounds and
+   * Returns a function that hashes the path to a candidate's child, alike in all rounds and
    * backends.
    */
-  #hasher({ bytes, offsets }: TreeNodes["names"]): (pin: number, name: number) => number {
+  #hasher({ bytes, offsets }: TreeNodes["names"]): (candidate: number, name: number) => number {
     const hashes = new Int32Array(offsets.length);
-    return (pin, name) => {
+    return (candidate, name) => {
       hashes[name] ||= crc32(bytes.subarray(offsets[name], offsets[name + 1]));
-      return stableMix(this.#pathHashes[pin]!, hashes[name]);
+      return stableMix(this.#pathHashes[candidate]!, hashes[name]);
     };
   }
 
   /**
-   * Picks the pinned nodes, and the `count` others that may be the heaviest.
+   * Picks the candidates, and the `count` others that may be the heaviest.
    *
    * @param options.maxExtra - how many more may be picked for {@link PARENT_MARGIN}.
    * @param options.keepsTies - also picks all that would be in the result if there were no other
@@ -199,16 +199,16 @@ export class SketchBuilder {
   #heaviest({ count, maxExtra, keepsTies }: { count: number; maxExtra: number; keepsTies: boolean }): Sketch {
     const measures = this.#sum.measure();
     const { lower, upper } = measures;
-    const first = Math.max(1, this.#cleared.length);
+    const first = Math.max(1, this.#examinedShares.length);
     const isKept = new Uint8Array(upper.length).fill(1);
     if (upper.length - first <= count) return this.#sum.pick(isKept, measures);
     const last = kthLargestOf(upper.subarray(first), count);
-    const shown = keepsTies ? kthLargestOf(lower.subarray(1), this.#options.maxNodes) : Infinity;
+    const resultThreshold = keepsTies ? kthLargestOf(lower.subarray(1), this.#options.maxNodes) : Infinity;
     let tiesLeft = count;
     for (let node = first; node < upper.length; node++) if (upper[node]! > last) tiesLeft--;
     for (let node = first; node < upper.length; node++) {
       const isHeavy = upper[node]! > last || (upper[node] === last && tiesLeft-- > 0);
-      if (!isHeavy && lower[node]! < shown) isKept[node] = 0;
+      if (!isHeavy && lower[node]! < resultThreshold) isKept[node] = 0;
     }
     return this.#sum.pick(this.#withAllChildren(isKept, upper, maxExtra) ?? isKept, measures);
   }
@@ -245,14 +245,14 @@ function hasEqualSiblings({ names, parent, name }: TreeNodes): boolean {
 
 /** A hidden value may belong to any descendant of its node. */
 function boundsOf({ parent, count }: SketchNodes["nodes"], hidden: Float64Array): Bounds {
-  const [missing, absent] = [new Float64Array(count), new Float64Array(count)];
-  absent.set(hidden.subarray(0, count));
+  const [maxError, maxOmittedChild] = [new Float64Array(count), new Float64Array(count)];
+  maxOmittedChild.set(hidden.subarray(0, count));
   for (let node = 1; node < count; node++) {
     // A node's total may lack all that its ancestors hide. What the node hides itself is in its
     // total, but some of that may belong to its self value. A bound of 0 would promise that both
     // are exact, so `Math.sign` adds 1 if the node hides anything.
-    missing[node] = absent[parent[node]!]! + Math.sign(absent[node]!);
-    absent[node]! += absent[parent[node]!]!;
+    maxError[node] = maxOmittedChild[parent[node]!]! + Math.sign(maxOmittedChild[node]!);
+    maxOmittedChild[node]! += maxOmittedChild[parent[node]!]!;
   }
-  return { missing, absent };
+  return { maxError, maxOmittedChild };
 }

@@ -15,13 +15,13 @@ export class SketchNodes {
   readonly nodes = new PrefixTree();
   readonly self = new GrowableSums();
   /** The self value of each node, plus what is folded into it. */
-  readonly held = new GrowableSums();
+  readonly selfWithFolded = new GrowableSums();
   /**
    * How much each node's total may be too low, and the most that an omitted child can have.
    * These columns lack the nodes that were added since the last call of `bound`.
    */
-  missing = new Float64Array(1);
-  absent = new Float64Array(1);
+  maxError = new Float64Array(1);
+  maxOmittedChild = new Float64Array(1);
   hasBounds = false;
   #boundCount = 1;
 
@@ -46,35 +46,35 @@ export class SketchNodes {
     const own = this.addNodes(tree);
     const source = new Uint32Array(this.nodes.count);
     for (let node = 1; node < own.length; node++) {
-      this.held.addFrom(own[node]!, tree.self, node);
+      this.selfWithFolded.addFrom(own[node]!, tree.self, node);
       if (tree.name[node] === FOLDED) continue;
       this.self.addFrom(own[node]!, tree.self, node);
       source[own[node]!] = node;
     }
     if (!bounds) return;
-    const [missing, absent] = [new Float64Array(source.length), new Float64Array(source.length)];
+    const [maxError, maxOmittedChild] = [new Float64Array(source.length), new Float64Array(source.length)];
     for (let node = 0; node < source.length; node++) {
       const isPresent = node === 0 || source[node] !== 0;
-      const inherited = absent[this.nodes.parent[node]!]!;
-      missing[node] = isPresent ? bounds.missing[source[node]!]! : inherited;
-      absent[node] = isPresent ? bounds.absent[source[node]!]! : inherited;
+      const inherited = maxOmittedChild[this.nodes.parent[node]!]!;
+      maxError[node] = isPresent ? bounds.maxError[source[node]!]! : inherited;
+      maxOmittedChild[node] = isPresent ? bounds.maxOmittedChild[source[node]!]! : inherited;
     }
-    this.bound({ missing, absent });
+    this.bound({ maxError, maxOmittedChild });
   }
 
-  /** Gives new nodes the bounds that they had while they were absent, and then adds `more`. */
+  /** Gives new nodes the bounds that they had while they were omitted, and then adds `more`. */
   bound(more?: Sketch["bounds"]): void {
     const { parent, count } = this.nodes;
-    const missing = (this.missing = grown(this.missing, count));
-    const absent = (this.absent = grown(this.absent, count));
+    const maxError = (this.maxError = grown(this.maxError, count));
+    const maxOmittedChild = (this.maxOmittedChild = grown(this.maxOmittedChild, count));
     for (let node = this.#boundCount; node < count; node++)
-      missing[node] = absent[node] = absent[parent[node]!]!;
+      maxError[node] = maxOmittedChild[node] = maxOmittedChild[parent[node]!]!;
     this.#boundCount = count;
     if (!more) return;
     this.hasBounds = true;
     for (let node = 0; node < count; node++) {
-      missing[node]! += more.missing[node]!;
-      absent[node]! += more.absent[node]!;
+      maxError[node]! += more.maxError[node]!;
+      maxOmittedChild[node]! += more.maxOmittedChild[node]!;
     }
   }
 
@@ -82,11 +82,11 @@ export class SketchNodes {
   measure(): Measures {
     this.bound();
     const { parent, count } = this.nodes;
-    const totals = treeTotals(parent.subarray(0, count), this.held.view(count));
+    const totals = treeTotals(parent.subarray(0, count), this.selfWithFolded.view(count));
     const lower = roughValues(totals);
     const upper = lower.slice();
     for (let node = 1; node < count; node++)
-      upper[node] = Math.min(upper[parent[node]!]!, lower[node]! + this.missing[node]!);
+      upper[node] = Math.min(upper[parent[node]!]!, lower[node]! + this.maxError[node]!);
     return { totals, lower, upper };
   }
 
@@ -101,21 +101,21 @@ export class SketchNodes {
     let keptCount = 0;
     for (let node = 0; node < count; node++) if (isKept[node] === 1) moved[node] = keptCount++;
     const picked = new PickedNodes(keptCount);
-    const [self, held] = [this.self.view(count), this.held.view(count)];
+    const [self, selfWithFolded] = [this.self.view(count), this.selfWithFolded.view(count)];
     let { hasBounds } = this;
     for (let node = 0; node < count; node++) {
       const [own, above] = [moved[node]!, moved[parent[node]!]!];
       if (isKept[node] === 1) {
         picked.parent[own] = above;
         picked.name[own] = frame[node]!;
-        picked.missing[own] = this.missing[node]!;
-        picked.absent[own] = this.absent[node]!;
+        picked.maxError[own] = this.maxError[node]!;
+        picked.maxOmittedChild[own] = this.maxOmittedChild[node]!;
         picked.self.add(own, self.low[node]!, self.high?.[node]);
-        const highRest = (held.high?.[node] ?? 0) - (self.high?.[node] ?? 0);
-        picked.fold(own, held.low[node]! - self.low[node]!, highRest);
+        const highRest = (selfWithFolded.high?.[node] ?? 0) - (self.high?.[node] ?? 0);
+        picked.fold(own, selfWithFolded.low[node]! - self.low[node]!, highRest);
       } else if (isKept[parent[node]!] === 1) {
         picked.fold(above, totals.low[node]!, totals.high?.[node] ?? 0);
-        picked.absent[above] = Math.max(picked.absent[above]!, upper[node]!);
+        picked.maxOmittedChild[above] = Math.max(picked.maxOmittedChild[above]!, upper[node]!);
         hasBounds = true;
       }
     }
@@ -135,8 +135,8 @@ class PickedNodes {
   readonly parent: Uint32Array;
   readonly name: Uint32Array;
   readonly self: ExactSums;
-  readonly missing: Float64Array;
-  readonly absent: Float64Array;
+  readonly maxError: Float64Array;
+  readonly maxOmittedChild: Float64Array;
   readonly #foldOf: Uint32Array;
   #count: number;
 
@@ -144,8 +144,8 @@ class PickedNodes {
     this.parent = new Uint32Array(2 * keptCount);
     this.name = new Uint32Array(2 * keptCount);
     this.self = new ExactSums(2 * keptCount);
-    this.missing = new Float64Array(2 * keptCount);
-    this.absent = new Float64Array(2 * keptCount);
+    this.maxError = new Float64Array(2 * keptCount);
+    this.maxOmittedChild = new Float64Array(2 * keptCount);
     this.#foldOf = new Uint32Array(keptCount);
     this.#count = keptCount;
   }
@@ -163,7 +163,10 @@ class PickedNodes {
   build(names: StringColumn, hasBounds: boolean): Sketch {
     const end = this.#count;
     const self = { low: this.self.low.subarray(0, end), high: this.self.high?.subarray(0, end) };
-    const bounds = { missing: this.missing.subarray(0, end), absent: this.absent.subarray(0, end) };
+    const bounds = {
+      maxError: this.maxError.subarray(0, end),
+      maxOmittedChild: this.maxOmittedChild.subarray(0, end),
+    };
     return {
       tree: { names, parent: this.parent.subarray(0, end), name: this.name.subarray(0, end), self },
       bounds: hasBounds ? bounds : undefined,

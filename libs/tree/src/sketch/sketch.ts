@@ -22,9 +22,9 @@ export interface Sketch {
 
 export interface Bounds {
   /** How much each node's total may be too low. With 0, its total and self value are exact. */
-  readonly missing: Float64Array;
+  readonly maxError: Float64Array;
   /** For each node, the largest total that a child can have which is not in the sketch. */
-  readonly absent: Float64Array;
+  readonly maxOmittedChild: Float64Array;
 }
 
 export interface EncodedSketch {
@@ -34,19 +34,21 @@ export interface EncodedSketch {
 }
 
 /**
- * The frontend queries the backends in rounds; this describes a round after the first. A pinned
- * node is a candidate for the result. Backends never fold it, so its total becomes exact.
+ * The frontend queries the backends in rounds; this describes a round after the first. A candidate
+ * is a node that may be in the result. Backends never fold it, so its total becomes exact.
  *
- * A pinned node may have too many other children to examine in one round. Each of them has a hash
- * in `[0, 1)`, and is examined only if that lies in `[cleared, cleared + width)`. With `cleared` at
- * 0.25 and a `width` of 0.5, a quarter of the children is done, and this round examines the next
+ * A candidate may have too many other children to examine in one round. Each of them has a hash in
+ * `[0, 1)`, and is examined only if that lies in `[share, share + width)`. With an examined share
+ * of 0.25 and a `width` of 0.5, a quarter of the children is done, and this round examines the next
  * half. The rest is folded, and the bounds say nothing about it.
  */
-export interface Pins {
-  /** The pinned nodes, as an encoded tree without values. */
+export interface Candidates {
+  /** The candidates, as an encoded tree without values. */
   readonly tree: Uint8Array;
-  /** A double for each node. The children with a lower hash are pinned, or known to be light. */
-  readonly cleared: Uint8Array;
+  /**
+   * A double for each node. The children with a lower hash are candidates, or known to be light.
+   */
+  readonly examinedShares: Uint8Array;
   readonly width: number;
 }
 
@@ -57,8 +59,8 @@ export function encodeSketch({ tree, bounds }: Sketch): EncodedSketch {
   const count = bounds ? tree.parent.length : 0;
   const floats = new Float32Array(2 * count);
   for (let node = 0; node < count; node++) {
-    floats[node] = roundedUp(bounds!.missing[node]!);
-    floats[count + node] = roundedUp(bounds!.absent[node]!);
+    floats[node] = roundedUp(bounds!.maxError[node]!);
+    floats[count + node] = roundedUp(bounds!.maxOmittedChild[node]!);
   }
   return { tree: encodeTree(tree), bounds: new Uint8Array(floats.buffer) };
 }
@@ -69,13 +71,16 @@ export function decodeSketch(encoded: EncodedSketch): Sketch {
   const count = tree.parent.length;
   if (encoded.bounds.length === 0) return { tree, bounds: undefined };
   const floats = new Float64Array(new Float32Array(eightBytesPerNode(encoded.bounds, count)));
-  return { tree, bounds: { missing: floats.subarray(0, count), absent: floats.subarray(count) } };
+  return { tree, bounds: { maxError: floats.subarray(0, count), maxOmittedChild: floats.subarray(count) } };
 }
 
-/** @throws {DataLossError} if the bytes are not valid pins. */
-export function decodePins(pins: Pins): { tree: Tree; cleared: Float64Array } {
-  const tree = decodeTree(pins.tree);
-  return { tree, cleared: new Float64Array(eightBytesPerNode(pins.cleared, tree.parent.length)) };
+/** @throws {DataLossError} if the bytes are not valid candidates. */
+export function decodeCandidates(candidates: Candidates): { tree: Tree; examinedShares: Float64Array } {
+  const tree = decodeTree(candidates.tree);
+  return {
+    tree,
+    examinedShares: new Float64Array(eightBytesPerNode(candidates.examinedShares, tree.parent.length)),
+  };
 }
 
 /** Returns the values as doubles, which are exact up to 2^53. The result may be `low` itself. */

@@ -1,7 +1,7 @@
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
-import { MemoryPartSink, type PartSink } from "@hearth/block";
+import { MemorySink, type ByteSink } from "@hearth/block";
 import { invariant } from "@hearth/errors";
 
 import type { Content } from "./merger.ts";
@@ -69,9 +69,9 @@ interface SpoolSpace {
  * The buffer for one output block. As soon as a write does not fit in memory, the whole output is
  * moved to a file.
  */
-export class SpooledOutput implements PartSink, Disposable {
+export class SpooledOutput implements ByteSink, Disposable {
   readonly #space: SpoolSpace;
-  #memory: MemoryPartSink | undefined = new MemoryPartSink();
+  #memory: MemorySink | undefined = new MemorySink();
   #usedBytes = 0;
   #path = "";
   #handle: number | undefined;

@@ -9,7 +9,7 @@ import type { ResponseLimit } from "@hearth/runtime";
  * several queries, which all run over the same rows.
  */
 export interface LeafRequest extends Readonly<
-  Pick<InvokeRequest, "tenants" | "allowedOmissions" | "downsampling" | "weighting">
+  Pick<InvokeRequest, "tenants" | "allowedOmissions" | "downsampling" | "proration">
 > {
   /**
    * The time range to query, in Unix milliseconds, with both ends inclusive. Rows have nanosecond

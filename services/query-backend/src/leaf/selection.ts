@@ -7,9 +7,9 @@ import type { IdLookup } from "./id-lookup.ts";
 
 /**
  * Specifies what a query needs to read from a dataset, besides the series. A leaf (one backend's
- * share of the work) can answer several queries in one pass. `onlyTotals`, `chooseRows`, `ids`,
- * `buildsOwnCalls` and `onlyMarks` would affect the other queries, so they apply only if it has
- * just one.
+ * share of the work) can run several queries in one pass. `onlyTotals`, `chooseRows`, `ids`,
+ * `buildsOwnCalls` and `onlyMatchesStacks` would affect the other queries, so they apply only if it
+ * has just one.
  */
 export interface Needs {
   readonly rows?: boolean;
@@ -28,7 +28,7 @@ export interface Needs {
    */
   readonly buildsOwnCalls?: boolean;
   /** Whether it sums nothing by the nodes of `calls`, so that equal stacks need not be merged. */
-  readonly onlyMarks?: boolean;
+  readonly onlyMatchesStacks?: boolean;
   /** Whether the query needs `Selection.stacks`. */
   readonly symbols?: boolean;
 }
@@ -38,7 +38,7 @@ export function readsSamples({ samples, calls, symbols }: Needs): boolean {
 }
 
 /** The stack traces of a dataset, as entries of a table. */
-export interface Numbered<View> {
+export interface IndexedStacks<View> {
   readonly table: { readonly count: number; view(): View };
   /** Whether it is the thread's table, and the same for the whole leaf, or the dataset's own. */
   readonly isShared: boolean;
@@ -76,7 +76,7 @@ export interface Selection {
   readonly subsamples?: SubsampleChoice | undefined;
   readonly samples?: SampleColumns;
   /** The stack traces by function. */
-  readonly calls?: Numbered<CallTree>;
+  readonly calls?: IndexedStacks<CallTree>;
   /** The stack traces with their lines and addresses. */
-  readonly stacks?: Numbered<Symbols>;
+  readonly stacks?: IndexedStacks<Symbols>;
 }

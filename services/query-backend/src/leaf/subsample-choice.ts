@@ -3,7 +3,7 @@ import type { RowColumns } from "@hearth/profile";
 import type { LeafRequest } from "./leaf-request.ts";
 
 /** Says which samples of a dataset an estimate reads. */
-export interface Draw {
+export interface Sampling {
   /**
    * A stored subset of the dataset's samples, narrowed to the selected profile types. Without a
    * subsample, all samples are read and downsampled.
@@ -18,13 +18,13 @@ export interface Draw {
  * range cuts the dataset, so we divide its limit on the sampling interval by this factor. See
  * docs/internals/long-ranges.md#subsamples.
  */
-const CUT_FINENESS = 3;
+const PARTIAL_READ_DIVISOR = 3;
 /**
  * A dataset without a suitable subsample is downsampled while it is read, with the limit divided by
  * this factor. Each row is drawn by itself then, so nothing balances their errors. More samples
  * make up for that, and cost little once all samples have been decoded.
  */
-const DOWNSAMPLED_FINENESS = 16;
+const ON_THE_FLY_DIVISOR = 16;
 
 interface DatasetSelection {
   readonly meta: DatasetMeta;
@@ -40,9 +40,9 @@ export class SubsampleChoice {
   firstMs = Infinity;
   lastMs = -Infinity;
   readonly exactCostMs: number;
-  readonly #draws: readonly (Draw & { readonly costMs: number })[];
+  readonly #options: readonly (Sampling & { readonly costMs: number })[];
   readonly #isRollup: boolean;
-  readonly #fineness: number;
+  readonly #intervalDivisor: number;
 
   /** @param subsamples - the finest first. */
   constructor(
@@ -50,13 +50,13 @@ export class SubsampleChoice {
     { meta, isRollup, rows, selected }: DatasetSelection,
     request: LeafRequest,
   ) {
-    const { startMs, endMs } = request.weighting ?? request;
+    const { startMs, endMs } = request.proration ?? request;
     for (const row of selected) {
       this.firstMs = Math.min(this.firstMs, (rows.firstTimeMs ?? rows.timeMs)[row]!);
       this.lastMs = Math.max(this.lastMs, rows.timeMs[row]!);
     }
     this.#isRollup = isRollup;
-    const isCut =
+    const isPartial =
       meta.minTimeMs < startMs ||
       meta.maxTimeMs > endMs ||
       request.downsampling?.rolledUp.some(
@@ -64,7 +64,7 @@ export class SubsampleChoice {
       );
     // Each step of a chart cuts its datasets, so those at the ends of the range are no different.
     const isChart = request.queries.some((query) => query.case === "timeSeries");
-    this.#fineness = isCut && !isRollup && !isChart ? CUT_FINENESS : 1;
+    this.#intervalDivisor = isPartial && !isRollup && !isChart ? PARTIAL_READ_DIVISOR : 1;
 
     const share = selected.length / rows.count;
     const timeShare = Math.min(1, (this.lastMs + 1 - this.firstMs) / (meta.maxTimeMs + 1 - meta.minTimeMs));
@@ -74,7 +74,7 @@ export class SubsampleChoice {
       ? timeShare * samplesCostMs(meta, Math.min(1, share / timeShare))
       : samplesCostMs({ ...meta, sampleCount: timeShare * meta.sampleCount }, share);
 
-    this.#draws = subsamples.map((whole) => {
+    this.#options = subsamples.map((whole) => {
       const types = whole.types.filter(
         ({ firstRow, endRow }) => endRow > selected[0]! && firstRow <= selected.at(-1)!,
       );
@@ -92,20 +92,20 @@ export class SubsampleChoice {
    * downsampled copy of blocks) that has no subsample.
    */
   get finestSamplingInterval(): number {
-    return this.#isRollup ? (this.#draws[0]?.samplingInterval ?? Infinity) : 0;
+    return this.#isRollup ? (this.#options[0]?.samplingInterval ?? Infinity) : 0;
   }
 
   /**
    * Returns the cheapest way to read the dataset with at most this sampling interval, or else the
    * finest.
    */
-  choose(maxSamplingInterval: number): Draw & { readonly costMs: number } {
-    const limit = Math.max(this.finestSamplingInterval, maxSamplingInterval / this.#fineness);
-    const stored = this.#draws.findLast(({ samplingInterval }) => samplingInterval <= limit);
+  choose(maxSamplingInterval: number): Sampling & { readonly costMs: number } {
+    const limit = Math.max(this.finestSamplingInterval, maxSamplingInterval / this.#intervalDivisor);
+    const stored = this.#options.findLast(({ samplingInterval }) => samplingInterval <= limit);
     return (
       stored ?? {
         subsample: undefined,
-        samplingInterval: maxSamplingInterval / DOWNSAMPLED_FINENESS,
+        samplingInterval: maxSamplingInterval / ON_THE_FLY_DIVISOR,
         costMs: this.exactCostMs,
       }
     );

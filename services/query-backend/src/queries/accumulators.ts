@@ -17,7 +17,7 @@ import type { LeafTables } from "../leaf/stacks/shared-tables.ts";
 export function accumulatorOf(
   { case: kind, value: query }: LeafQuery,
   leafTables: LeafTables,
-  { blocks, weighting }: LeafRequest,
+  { blocks, proration }: LeafRequest,
 ): Accumulator {
   const { tables } = leafTables;
   switch (kind) {
@@ -28,19 +28,19 @@ export function accumulatorOf(
     case "series":
       return seriesAccumulator(query.labelNames);
     case "timeSeries":
-      return timeSeriesAccumulator(query, tables, weighting);
+      return timeSeriesAccumulator(query, tables, proration);
     case "heatmap":
       return heatmapAccumulator(query);
     case "tree":
       return treeAccumulator(query, leafTables);
     case "usage":
-      return usageAccumulator(query, tables, weighting);
+      return usageAccumulator(query, tables, proration);
     case "profiles":
       return profilesAccumulator(query, tables);
     case "pprof":
       return pprofAccumulator(query, leafTables);
     case "aggregates":
-      return aggregatesAccumulator(query, leafTables, weighting);
+      return aggregatesAccumulator(query, leafTables, proration);
     case "lines":
       return linesAccumulator(query, leafTables);
     case "dryRun":

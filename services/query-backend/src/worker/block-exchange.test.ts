@@ -82,7 +82,7 @@ describe("BlockSender and BlockReceiver", () => {
   it("send metadata again if it never arrived", () => {
     const sender = new BlockSender();
     const wire = blockMetaToWire(block(1, [1]));
-    sender.takeBack(sender.pack([wire], Infinity));
+    sender.rollBack(sender.pack([wire], Infinity));
     expect(new BlockReceiver().unpack(sender.pack([wire], Infinity))).toEqual([block(1, [1])]);
   });
 

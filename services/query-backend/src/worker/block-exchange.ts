@@ -80,7 +80,7 @@ export class BlockSender {
   }
 
   /** Call this if `packed` never reached the worker thread, so that its metadata is sent again. */
-  takeBack(packed: PackedBlocks): void {
+  rollBack(packed: PackedBlocks): void {
     this.#forgotten = [...packed.forgotten];
     this.#forget(({ number }) => number >= packed.firstUnknown);
   }

@@ -29,7 +29,7 @@ const SUMMED_ROWS_BYTES = MIB / 2;
 const SUBSAMPLE_BYTES = 48 * MIB;
 const GARBAGE_BYTES = { labels: 40 * MIB, rows: 80 * MIB, stacks: 80 * MIB };
 /** Datasets have many stacks in common, so the running sums grow by only this share of each. */
-const HELD_SHARE = { samples: 1 / 6, subsamples: 1 / 96 };
+const RUNNING_SUMS_SHARE = { samples: 1 / 6, subsamples: 1 / 96 };
 /** A node of the result takes this much, with the other candidates for its place. */
 const RESULT_NODE_BYTES = 300;
 /** Datasets repeat labels and symbols, so all but the largest count with only this share. */
@@ -64,11 +64,11 @@ export function leafNeed(
     }
   }
 
-  const heldBytes = downsampling
-    ? Math.min(HELD_SHARE.subsamples * totalBytes, workingBytes)
-    : Math.min(HELD_SHARE.samples * totalBytes, workingBytes / 2);
+  const sumsBytes = downsampling
+    ? Math.min(RUNNING_SUMS_SHARE.subsamples * totalBytes, workingBytes)
+    : Math.min(RUNNING_SUMS_SHARE.samples * totalBytes, workingBytes / 2);
   const longBytes = needsStacks
-    ? Math.max(largestBytes, GARBAGE_BYTES.stacks) + heldBytes
+    ? Math.max(largestBytes, GARBAGE_BYTES.stacks) + sumsBytes
     : largestBytes + GARBAGE_BYTES[queries.every(keepsOnlyLabels) ? "labels" : "rows"];
   const shortBytes = largestBytes + FURTHER_SHARE * (totalBytes - largestBytes);
   const readBytes = Math.min(shortBytes, longBytes);

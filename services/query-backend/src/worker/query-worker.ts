@@ -31,7 +31,7 @@ import { memoryLimitsOf } from "../leaf/stacks/memory-limits.ts";
 import { SharedTables } from "../leaf/stacks/shared-tables.ts";
 import { leafRequestFromWire } from "../validate-request.ts";
 import { IndexCatalog } from "../symbols/index-catalog.ts";
-import { LeafNamer } from "../symbols/leaf-namer.ts";
+import { LeafSymbolizer } from "../symbols/leaf-symbolizer.ts";
 import { CacheBudget } from "./cache-budget.ts";
 
 import type { LeafCall, LeafReply, QueryWorkerSettings, WorkerCall } from "./messages.ts";
@@ -102,7 +102,7 @@ async function handleLeaf(
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
   const maxLocations = new Map(wire.symbolizedTenants.map((each) => [each.tenant, each.maxLocations]));
   const deletedMs = new Map(wire.symbolizedTenants.map((each) => [each.tenant, Number(each.deletedMs)]));
-  const namer = new LeafNamer(
+  const symbolizer = new LeafSymbolizer(
     { maxLocations, deletedMs, timeoutMs: settings.resolveTimeoutMs },
     catalog,
     systemClock,
@@ -113,12 +113,12 @@ async function handleLeaf(
     openBlock: blockOpener(fairnessKey),
     ...(!isSmall && { checkMemory: askForMemory }),
 
-    namer,
+    symbolizer,
     slicer,
   };
   const result = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
   reportProgress();
-  const response = { ...result, warnings: [...namer.warnings], naming: namer.usage };
+  const response = { ...result, warnings: [...symbolizer.warnings], symbolization: symbolizer.usage };
   // The leaf's running sums have just become garbage. For a fleet, they can take 100 MB.
   if (!isSmall) collectBefore(RESPONSE_COPIES * sizeOf(response));
   if (key) keepResponse(key, response);
@@ -152,15 +152,15 @@ function responseKeyOf(request: InvokeRequest, blockNumbers: Uint32Array): strin
   );
   if (!isRepeated) return undefined;
   // The key omits `nowMs`: it only affects unfinished profiles, and sorting must not change a list.
-  const weighting = request.weighting && { ...request.weighting, nowMs: 0 };
-  const rest = toBinary(InvokeRequestSchema, { ...request, blocks: [], ...(weighting && { weighting }) });
+  const proration = request.proration && { ...request.proration, nowMs: 0 };
+  const rest = toBinary(InvokeRequestSchema, { ...request, blocks: [], ...(proration && { proration }) });
   return `response/${hash("sha256", rest)}/${hash("sha256", blockNumbers)}`;
 }
 
 /** A response that depends on debug files or on corruption may be different the next time. */
 function keepResponse(key: string, response: InvokeResponse): void {
-  const { naming, warnings, omissions, unusableRollups, usage } = response;
-  if (naming || warnings.length + omissions.length + Object.keys(unusableRollups).length > 0) return;
+  const { symbolization, warnings, omissions, unusableRollups, usage } = response;
+  if (symbolization || warnings.length + omissions.length + Object.keys(unusableRollups).length > 0) return;
   const value = toBinary(InvokeResponseSchema, { ...response, usage: { ...usage!, fetchedBytes: 0n } });
   // Like the data of a segment, it is dropped after a minute without use.
   caches.sections.set(key, { value, sizeBytes: value.buffer.byteLength, isBulk: true, level: 0 });

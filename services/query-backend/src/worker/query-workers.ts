@@ -247,7 +247,7 @@ function encodeLeaf(
   try {
     return { type: "leaf", request: toBinary(InvokeRequestSchema, { ...leaf, blocks: unknown }), blocks };
   } catch (error) {
-    sender.takeBack(packed);
+    sender.rollBack(packed);
     throw error;
   }
 }

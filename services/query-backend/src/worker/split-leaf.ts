@@ -14,7 +14,7 @@ import {
   type Query,
 } from "@hearth/proto/hearth/query/v1";
 import type { Work } from "./thread-loads.ts";
-import { joinNamingUsage } from "../symbols/naming-usage.ts";
+import { joinSymbolizationUsage } from "../symbols/symbolization-usage.ts";
 
 const GROUP_COUNT = 64;
 /** The cost of opening a dataset, as a number of bytes that could be decoded in the same time. */
@@ -106,12 +106,12 @@ export function joinResponses(
       total: usages.reduce((sum, { total }) => sum + total, 0),
       samplingInterval: Math.max(...usages.map(({ samplingInterval }) => samplingInterval)),
       datasets,
-      shown: usages.flatMap(({ shown }) => shown),
+      matched: usages.flatMap(({ matched }) => matched),
     },
     omissions: omissions.sort((a, b) => a.block - b.block || a.dataset - b.dataset),
     unusableRollups: Object.assign({}, ...shares.map(({ response }) => response.unusableRollups)),
     warnings: shares.flatMap(({ response }) => response.warnings),
-    naming: joinNamingUsage(shares.map(({ response }) => response.naming)),
+    symbolization: joinSymbolizationUsage(shares.map(({ response }) => response.symbolization)),
   });
 }
 

@@ -1,11 +1,11 @@
 import { create } from "@bufbuild/protobuf";
-import { BlockWriter, MemoryPartSink, type SectionKind, kindOfLevel } from "@hearth/block";
+import { BlockWriter, MemorySink, type SectionKind, kindOfLevel } from "@hearth/block";
 import { decodeProfileColumns } from "@hearth/profile";
 import {
   type Report,
   type SampleSelector,
   SampleSelectorSchema,
-  WeightingSchema,
+  ProrationSchema,
 } from "@hearth/proto/hearth/query/v1";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
@@ -44,7 +44,7 @@ function blockOf({ hasSpans = true, profiles = 8 } = {}): StoredBlock {
   const column = (first: number, width: number): Uint8Array =>
     new Uint8Array(Buffer.concat(Array.from({ length: 2 * profiles }, (_, i) => idOf(first + i, width))));
   const samples = { ...columns.samples, ...(hasSpans && { spanId: column(1, 8), traceId: column(101, 16) }) };
-  const sink = new MemoryPartSink();
+  const sink = new MemorySink();
   const options = { pageValues: 2, downsampledFrom: { values: 0, rows: 0 } };
   const writer = new BlockWriter(
     { tenant: "acme", shard: 1, kind: kindOfLevel(1), createdBy: "" },
@@ -86,12 +86,12 @@ function queriesFor(ids: Partial<SampleSelector>): LeafQuery[] {
 }
 
 async function resultsOf(block: StoredBlock, queries: readonly LeafQuery[]): Promise<unknown[]> {
-  const weighting = create(WeightingSchema, { startMs: 0, endMs: 9000, gaugeUnitMs: 1 });
+  const proration = create(ProrationSchema, { startMs: 0, endMs: 9000, gaugeUnitMs: 1 });
   const all = await Promise.all([
     ...queries.map((query) => runQueries([block], { queries: [query] })),
     ...queries
       .filter((query) => query.case === "timeSeries")
-      .map((query) => runQueries([block], { queries: [query], weighting })),
+      .map((query) => runQueries([block], { queries: [query], proration })),
   ]);
   return all.flatMap(({ reports }) => reports.map(comparable));
 }

@@ -4,7 +4,7 @@ import {
   BlockWriter,
   buildSegment,
   decodeBlockMeta,
-  MemoryPartSink,
+  MemorySink,
   mergeBlocks,
   type SectionKind,
   SEGMENT,
@@ -16,7 +16,7 @@ import { systemClock, TimeSlicer } from "@hearth/runtime";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import { executeLeaf, type LeafDeps } from "../../src/execute-leaf.ts";
 import type { LeafQuery, LeafRequest } from "../../src/leaf/leaf-request.ts";
-import type { FrameNamer } from "../../src/leaf/fetch/frame-naming.ts";
+import type { Symbolizer } from "../../src/leaf/fetch/symbolizer.ts";
 import { KnownFaults } from "../../src/leaf/fetch/known-faults.ts";
 import { SectionCache } from "../../src/leaf/fetch/section-cache.ts";
 import { SharedTables } from "../../src/leaf/stacks/shared-tables.ts";
@@ -33,7 +33,7 @@ export interface StoredBlock {
 
 /** Builds a segment of merged datasets that stores `rows` under the tenant "acme". */
 export function segment(rows: readonly RowSketch[], number: number): StoredBlock {
-  const sink = new MemoryPartSink();
+  const sink = new MemorySink();
   const writer = new BlockWriter({ tenant: "", shard: 1, kind: SEGMENT, createdBy: "test" }, sink);
   const services = Map.groupBy(rows, ({ labels }) => labels["service_name"]!);
   for (const [service, ofService] of services) {
@@ -45,8 +45,8 @@ export function segment(rows: readonly RowSketch[], number: number): StoredBlock
   return { meta, bytes: sink.build() };
 }
 
-/** Like {@link segment}, but pushes the rows in batches of two, which are stored as logs. */
-export function logSegment(rows: readonly RowSketch[], number: number): StoredBlock {
+/** Like {@link segment}, but pushes the rows in batches of two, which are stored unmerged. */
+export function unmergedSegment(rows: readonly RowSketch[], number: number): StoredBlock {
   const services = Map.groupBy(rows, ({ labels }) => labels["service_name"]!);
   const datasets = Array.from(services, ([service, ofService]) => ({
     tenant: "acme",
@@ -81,7 +81,7 @@ export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0
     meta,
     reader: { read: async (offset: number, length: number) => bytes.slice(offset, offset + length) },
   }));
-  const openSink = (): MemoryPartSink => new MemoryPartSink();
+  const openSink = (): MemorySink => new MemorySink();
   const { outputs } = await mergeBlocks(
     { sources, openSink, targetKind: targetKindOfLevel(outputLevel) },
     never,
@@ -107,14 +107,14 @@ interface RunOptions {
   readonly cache?: SectionCache;
   /** Runs that share a cache must share the tables too. */
   readonly tables?: SharedTables;
-  readonly namer?: FrameNamer;
+  readonly symbolizer?: Symbolizer;
 }
 
 /** Executes a leaf against in-memory blocks and records which sections it reads. */
 export async function runQueries(
   blocks: readonly StoredBlock[],
   request: Partial<LeafRequest>,
-  { cache = new SectionCache(0), tables = new SharedTables(), ...naming }: RunOptions = {},
+  { cache = new SectionCache(0), tables = new SharedTables(), ...symbolization }: RunOptions = {},
 ): Promise<LeafResponse> {
   const read = new Set<SectionKind>();
   let requestCount = 0;
@@ -124,7 +124,7 @@ export async function runQueries(
     cache,
     faults: new KnownFaults(systemClock),
     tables,
-    ...naming,
+    ...symbolization,
     readAhead: 2,
     // A pause waits for the pending reads, so with a real clock, round trips would depend on speed.
     slicer: new TimeSlicer({ monotonicMs: () => 0 }),

@@ -8,7 +8,7 @@ import {
 } from "@hearth/proto/querier/v1";
 
 import { QueryWarnings } from "../query-warnings.ts";
-import { CallReading } from "../call-reading.ts";
+import { ClientQuery } from "../client-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { selectMergeStacktraces } from "../queries/trees/select-merge-stacktraces.ts";
 import type { QueryResult } from "./query-folder.ts";
@@ -28,7 +28,7 @@ export async function runQuery(
     signal,
     warnings,
     // The result is always exact, so it needs the longer time limit of exact queries.
-    reading: new CallReading(new Headers({ "X-Hearth-Exact": "true" }), frontend.clock),
+    clientQuery: new ClientQuery(new Headers({ "X-Hearth-Exact": "true" }), frontend.clock),
     acceptsUtf8LabelNames: true,
     responseForm: { type: "binary" },
   };

@@ -15,7 +15,7 @@ function setUp(unreadable: typeof BLOCKS, unreadableIndexes = {}) {
   const clock = new ManualClock();
   const givenUp: unknown[] = [];
   const unusableRollups = { ...Object.fromEntries(unreadable.map(({ id }) => [id, true])), coarse: false };
-  const response = { unusableRollups, naming: { unreadableIndexes } };
+  const response = { unusableRollups, symbolization: { unreadableIndexes } };
   const deps: RepairDeps = {
     backend: { invoke: async () => create(InvokeResponseSchema, response) },
     giveUpBlock: async (id) => givenUp.push(id),

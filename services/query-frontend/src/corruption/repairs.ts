@@ -39,7 +39,7 @@ export function withRepairs(deps: RepairDeps, tasks: TaskGroup): BackendClient {
       for (const { id = "", level = 0 } of request.blocks ?? [])
         if (kindOfLevel(level).type === "rollup" && response.unusableRollups[id])
           repair(`rollup ${id}`, (stop) => deps.giveUpBlock(id, stop));
-      for (const [build, id] of Object.entries(response.naming?.unreadableIndexes ?? {})) {
+      for (const [build, id] of Object.entries(response.symbolization?.unreadableIndexes ?? {})) {
         const [tenant = "", buildId = ""] = build.split("/");
         repair(`index of ${build}`, (stop) => deps.giveUpIndex({ tenant, buildId }, id, stop));
       }

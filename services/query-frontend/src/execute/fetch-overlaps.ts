@@ -12,7 +12,7 @@ import type { QueryRange } from "../request/time-range.ts";
 import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
 import { OVERLAP_GROUPS } from "../merge/overlaps/match-recorders.ts";
 
-type Selection = Pick<QueryScope, "tenants" | "range" | "matchers" | "tolerance">;
+type Selection = Pick<QueryScope, "tenants" | "range" | "matchers" | "allowedDownsampling">;
 
 export interface OverlapDeps {
   readonly merger: {
@@ -42,7 +42,7 @@ const CPU_TIME: Matcher = {
 
 /** Finds the selected eBPF profiles that other selected profiles duplicate. It reads no samples. */
 export async function fetchOverlaps(
-  { tenants, range, matchers, tolerance }: Selection,
+  { tenants, range, matchers, allowedDownsampling }: Selection,
   context: QueryContext,
   { merger, findBlocks, read }: OverlapDeps,
 ): Promise<Overlap[]> {
@@ -58,7 +58,11 @@ export async function fetchOverlaps(
     sections: TIME_SERIES_SECTIONS,
     wholeSums: true,
     // Only the sums of hours tell pods apart. Most of the budget is left to the query itself.
-    tolerance: tolerance && { reads: "totals", hours: true, exactShare: tolerance.exactShare ?? 1 / 4 },
+    allowedDownsampling: allowedDownsampling && {
+      reads: "totals",
+      hours: true,
+      exactShare: allowedDownsampling.exactShare ?? 1 / 4,
+    },
   });
   const blocks = await findBlocks?.(scopeOf("ebpf", range));
   const times = blocks ? timesOf(blocks, range) : range;

@@ -57,8 +57,8 @@ const SELECTED_BY: ReadonlySet<string> = new Set([SERVICE_NAME_LABEL, PROFILE_TY
  * Looks in the block metadata for the service names of unreadable datasets. This lets a query for
  * the list of services return a complete result despite the corruption.
  *
- * @returns undefined if the metadata cannot answer the query. That is the case if the query does
- *   not list services, if it filters on a label that is not in {@link SELECTED_BY}, or if a
+ * @returns undefined if the metadata is not enough for the query. That is the case if the query
+ *   does not list services, if it filters on a label that is not in {@link SELECTED_BY}, or if a
  *   deletion applies to any of the blocks.
  */
 export function omittedServices(
@@ -92,10 +92,10 @@ export function omissionWarning(blocks: readonly OmittedBlock[]): string {
 }
 
 function shortened(names: readonly string[]): string {
-  const shown = names
+  const listed = names
     .slice(0, MAX_NAMES)
     .map((name) => (name.length > 64 ? `${name.slice(0, 61)}...` : name));
   return names.length > MAX_NAMES
-    ? `${shown.join(", ")} and ${names.length - MAX_NAMES} more`
-    : shown.join(", ");
+    ? `${listed.join(", ")} and ${names.length - MAX_NAMES} more`
+    : listed.join(", ");
 }

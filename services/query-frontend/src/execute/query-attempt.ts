@@ -30,7 +30,7 @@ import { hideOverlaps } from "./hide-overlaps.ts";
 import type { BackendClient, MetadataClient } from "../clients.ts";
 import { type LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
 import { joinLabelLists } from "./join-label-lists.ts";
-import type { HeldResults, PartialResults } from "../partial-results.ts";
+import type { MemoryReservation, PartialResults } from "../partial-results.ts";
 import {
   LABEL_SECTIONS,
   leafDeletions,
@@ -52,7 +52,7 @@ import {
   type ReadPlan,
 } from "../plan/plan-within-budget.ts";
 import { sum, wantedSamplesOf } from "../plan/choose-sampling-interval.ts";
-import { type ShownValues, shownValuesOf } from "../shown-values.ts";
+import { type MatchedTotals, matchedTotalsOf } from "../matched-totals.ts";
 
 /** Runs queries over a fixed set of blocks. */
 export interface PlanReader {
@@ -65,7 +65,7 @@ export interface PlanReader {
   /** @param maxSamplingInterval - makes an estimate out of a plan that would be exact. */
   read(query: Query, maxSamplingInterval?: number): Promise<Report[]>;
   /** After a read of an estimate with a filter by function, this returns what it has found. */
-  shown(): ShownValues | undefined;
+  matched(): MatchedTotals | undefined;
   /** Returns a finer plan, if the last read has found too few samples and more are affordable. */
   refined(): Promise<PlanReader | undefined>;
 }
@@ -73,7 +73,7 @@ export interface PlanReader {
 export type LeafEstimate = Estimate & Pick<PlannedLeaf, "fromMs" | "beforeMs">;
 
 /** Debug information has changed between two reads of a plan, so their stacks don't match. */
-export class FramesRenamed extends Error {}
+export class DebugInfoChanged extends Error {}
 
 /** Some rollups (downsampled copies of blocks) are corrupt or too coarse. Plan without them. */
 export class RollupsUnusable extends Error {
@@ -126,9 +126,9 @@ export interface QueryExecutorDeps {
   readonly logger: Logger;
 }
 
-export interface AttemptTerms extends QueryContext {
+export interface AttemptContext extends QueryContext {
   /** Counts the metadata of the query for as long as the attempt runs. */
-  readonly heldMetadata?: HeldResults;
+  readonly metadataMemory?: MemoryReservation;
   /** A retry leaves out the blocks whose objects are still missing. */
   readonly isRetry: boolean;
   readonly unusableRollups: readonly string[];
@@ -139,15 +139,15 @@ export class QueryAttempt {
   readonly signal: AbortSignal;
   readonly #settings: QueryExecutorSettings;
   readonly #deps: QueryExecutorDeps;
-  readonly #terms: AttemptTerms;
+  readonly #context: AttemptContext;
   /** When tenants were deleted. The metastore reports that together with the blocks. */
   readonly #tenantsDeletedMs = new Map<string, bigint>();
 
-  constructor(settings: QueryExecutorSettings, deps: QueryExecutorDeps, terms: AttemptTerms) {
-    this.signal = terms.signal;
+  constructor(settings: QueryExecutorSettings, deps: QueryExecutorDeps, context: AttemptContext) {
+    this.signal = context.signal;
     this.#settings = settings;
     this.#deps = deps;
-    this.#terms = terms;
+    this.#context = context;
   }
 
   async planExact(scope: QueryScope): Promise<ReadPlan & { hasEbpf: boolean }> {
@@ -162,18 +162,20 @@ export class QueryAttempt {
 
   async affordableStart(scope: QueryScope, budgetMs: number): Promise<number> {
     // Rollups state how many rows their source blocks have, in far less metadata.
-    const window = rollupWindowOf({ ...scope, tolerance: { reads: "totals", hours: true } });
+    const window = rollupWindowOf({ ...scope, allowedDownsampling: { reads: "totals", hours: true } });
     const { blocks } = await this.#findBlocks(scope, window);
     return this.#inTimeSlices(affordableStart(blocks, scope, budgetMs));
   }
 
   /** @throws {RollupsUnusable} here or from any read. */
   async openPlan(scope: QueryScope): Promise<PlanReader> {
-    const { reading } = this.#terms;
+    const { clientQuery } = this.#context;
     const { allowEstimates } = this.#deps.limitsFor(scope.tenants);
-    const isTolerant =
-      reading && !reading.wantsExact && (allowEstimates || scope.tolerance?.reads === "totals");
-    const allowed = isTolerant ? scope : { ...scope, tolerance: undefined };
+    const mayDownsample =
+      clientQuery &&
+      !clientQuery.wantsExact &&
+      (allowEstimates || scope.allowedDownsampling?.reads === "totals");
+    const allowed = mayDownsample ? scope : { ...scope, allowedDownsampling: undefined };
     const explanation = this.#addExplanation();
     const plan = await this.#timed("planningMs", explanation, () =>
       this.#plan(allowed, explanation, this.#preferredFinder(allowed)),
@@ -181,13 +183,13 @@ export class QueryAttempt {
     return this.#readerOf(plan, explanation);
   }
 
-  /** @param shownShare - the share of the total that passes the filters, if that is known. */
-  #readerOf(plan: ReadPlan, explanation: PlanExplanation, shownShare = 1): PlanReader {
+  /** @param matchedShare - the share of the total that passes the filters, if that is known. */
+  #readerOf(plan: ReadPlan, explanation: PlanExplanation, matchedShare = 1): PlanReader {
     const { scope } = plan;
-    let shown: ShownValues | undefined;
+    let matched: MatchedTotals | undefined;
     const [earlier, estimates] = [new Map<string, string>(), [] as LeafEstimate[]];
     const read = async (query: Query, unfilteredSamplingInterval = 0): Promise<Report[]> => {
-      const maxSamplingInterval = shownShare * unfilteredSamplingInterval;
+      const maxSamplingInterval = matchedShare * unfilteredSamplingInterval;
       explanation.query ||= query.case!;
       const own =
         maxSamplingInterval > 0
@@ -196,14 +198,14 @@ export class QueryAttempt {
       const responses = await this.#timed("readingMs", explanation, () =>
         this.#read(query, own, explanation),
       );
-      this.#checkNaming(responses, earlier);
+      this.#checkSymbolization(responses, earlier);
       await this.#reportOmissions(omittedBlocks(plan, responses), scope);
       for (const [leaf, { fromMs, beforeMs }] of plan.leaves.entries()) {
         const { total = 0, samplingInterval = 0 } = responses[leaf]!.usage ?? {};
         estimates[leaf] = { fromMs, beforeMs, total, samplingInterval: Math.ceil(samplingInterval) };
       }
-      const sums = responses.map(({ usage }) => usage?.shown ?? []);
-      shown = await this.#inTimeSlices(shownValuesOf(sums, scope.tolerance?.maxSeries));
+      const sums = responses.map(({ usage }) => usage?.matched ?? []);
+      matched = await this.#inTimeSlices(matchedTotalsOf(sums, scope.allowedDownsampling?.maxSeries));
       return responses.flatMap(({ reports }) => reports);
     };
     const isEstimate = Boolean(plan.downsampling?.maxSamplingInterval);
@@ -213,27 +215,28 @@ export class QueryAttempt {
       estimates,
       mostStacks: () => (isEstimate ? 0 : mostStacksOf(plan.leaves)),
       read,
-      shown: () => shown,
-      refined: async () => shown && this.#refined(plan, joinEstimates(estimates), shown),
+      matched: () => matched,
+      refined: async () => matched && this.#refined(plan, joinEstimates(estimates), matched),
     };
   }
 
   async #refined(
     plan: ReadPlan,
     { samplingInterval, total }: Estimate,
-    { least }: ShownValues,
+    { smallest }: MatchedTotals,
   ): Promise<PlanReader | undefined> {
-    const { tolerance } = plan.scope;
-    if (!tolerance || least >= samplingInterval * wantedSamplesOf(tolerance)) return undefined;
+    const { allowedDownsampling } = plan.scope;
+    if (!allowedDownsampling || smallest >= samplingInterval * wantedSamplesOf(allowedDownsampling))
+      return undefined;
     // There is no third read, so we allow for the first having found too much.
-    const shown = Math.max(0, least - errorOf(least, samplingInterval));
+    const matched = Math.max(0, smallest - errorOf(smallest, samplingInterval));
     const explanation = create(PlanExplanationSchema);
-    const finer = await this.#timed("planningMs", explanation, async () => plan.refine?.(shown) ?? plan);
+    const finer = await this.#timed("planningMs", explanation, async () => plan.refine?.(matched) ?? plan);
     explanation.reason = finer.reason;
     const isFiner = (finer.downsampling?.maxSamplingInterval ?? 0) < samplingInterval;
     if (!isFiner) return undefined;
-    this.#terms.reading?.plans?.push(explanation);
-    return this.#readerOf(finer, explanation, shown / (total || 1));
+    this.#context.clientQuery?.plans?.push(explanation);
+    return this.#readerOf(finer, explanation, matched / (total || 1));
   }
 
   async labels(scope: QueryScope, query: LabelQuery, labelCache: LabelCache): Promise<string[]> {
@@ -263,8 +266,8 @@ export class QueryAttempt {
 
   /** Adds an entry to the call's explanation. It stays there if the attempt fails. */
   #addExplanation(query = ""): PlanExplanation {
-    const explanation = create(PlanExplanationSchema, { query, reason: "Given up while planning." });
-    (this.#terms.reading ?? this.#terms).plans?.push(explanation);
+    const explanation = create(PlanExplanationSchema, { query, reason: "Aborted while planning." });
+    (this.#context.clientQuery ?? this.#context).plans?.push(explanation);
     return explanation;
   }
 
@@ -326,7 +329,7 @@ export class QueryAttempt {
     window?: TimeSpan,
   ): Promise<{ blocks: readonly PlannedBlock[]; hasEbpf: boolean }> {
     const { tenants, matchers, sections } = scope;
-    const { signal, warnings, heldMetadata, unusableRollups } = this.#terms;
+    const { signal, warnings, metadataMemory, unusableRollups } = this.#context;
     const request = {
       tenants: [...tenants],
       ...wireRange(outerRange(scope)),
@@ -335,7 +338,7 @@ export class QueryAttempt {
       maxMemoryBytes: BigInt(this.#settings.maxMetadataBytes),
     };
     const response = await withServiceName("metastore", this.#deps.metadata.queryMetadata(request, signal));
-    heldMetadata?.add(Number(response.memoryBytes));
+    metadataMemory?.add(Number(response.memoryBytes));
     if (response.newBlocksWait)
       reportIncomplete(UNREGISTERED_WARNING, this.#deps.limitsFor(tenants), warnings);
     for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs))
@@ -352,7 +355,7 @@ export class QueryAttempt {
 
   /** The blocks that it finds hide duplicate eBPF profiles, if the caller prefers other sources. */
   #preferredFinder(whole: QueryScope): PlannerDeps["findBlocks"] {
-    const { sources } = this.#terms;
+    const { sources } = this.#context;
     const known = sources?.overlaps ?? new Map<string, Overlap[]>();
     const findAll: PlannerDeps["findBlocks"] = async (own, window) =>
       (await this.#findBlocks(own, window)).blocks;
@@ -377,7 +380,7 @@ export class QueryAttempt {
       if (!sources || scope.sections === LABEL_SECTIONS || !found.hasEbpf) return blocks;
       for (const tenant of scope.tenants) {
         const overlaps =
-          known.get(tenant) ?? (await fetchOverlaps({ ...whole, tenants: [tenant] }, this.#terms, deps));
+          known.get(tenant) ?? (await fetchOverlaps({ ...whole, tenants: [tenant] }, this.#context, deps));
         known.set(tenant, overlaps);
         blocks = await this.#inTimeSlices(hideOverlaps(blocks, { tenant, overlaps }, sources));
       }
@@ -386,15 +389,15 @@ export class QueryAttempt {
   }
 
   /** @param earlier - the indexes of debug files that earlier reads have used. It is updated. */
-  #checkNaming(responses: readonly InvokeResponse[], earlier: Map<string, string>): void {
-    const indexes = responses.flatMap(({ naming }) => Object.entries(naming?.indexes ?? {}));
+  #checkSymbolization(responses: readonly InvokeResponse[], earlier: Map<string, string>): void {
+    const indexes = responses.flatMap(({ symbolization }) => Object.entries(symbolization?.indexes ?? {}));
     if (
       indexes.some(
         ([build, id]) => earlier.has(build) && joinIndexIds(earlier.get(build), id) === MIXED_INDEXES,
       )
     ) {
-      if (!this.#terms.isRetry) throw new FramesRenamed();
-      this.#terms.warnings.add(
+      if (!this.#context.isRetry) throw new DebugInfoChanged();
+      this.#context.warnings.add(
         'debug information changed during the query, so some frames may be in "other"',
       );
     }
@@ -403,23 +406,23 @@ export class QueryAttempt {
 
   /** Sends every leaf of the plan to a backend. If one fails, the others are canceled. */
   async #read(query: Query, plan: ReadPlan, explanation: PlanExplanation): Promise<InvokeResponse[]> {
-    const { signal, warnings, usedIndexes, reading } = this.#terms;
+    const { signal, warnings, usedIndexes, clientQuery } = this.#context;
     const limit = new ResponseLimit(this.#settings.maxResponseBytes);
     let receivedBytes = 0;
-    using held = this.#deps.partialResults.hold(fairnessKeyOf(plan.scope.tenants));
+    using reservation = this.#deps.partialResults.reserve(fairnessKeyOf(plan.scope.tenants));
     const slots = new Semaphore(this.#settings.maxConcurrentReads);
     using stop = childController(signal);
-    if (reading) reading.progress.readCount += plan.leaves.length;
+    if (clientQuery) clientQuery.progress.readCount += plan.leaves.length;
     const readLeaf = async (leaf: PlannedLeaf): Promise<InvokeResponse> => {
       const invoke = () => this.#deps.backend.invoke(this.#requestOf(query, plan, leaf), stop.signal);
       const response = await slots.run(() => withServiceName("query backend", invoke()), stop.signal);
-      if (reading) reading.progress.finishedCount++;
+      if (clientQuery) clientQuery.progress.finishedCount++;
       this.#countRead(plan, response, explanation);
       const sizeBytes = sizeOf(response.reports);
       limit.check((receivedBytes += sizeBytes) / PARTIAL_RESULTS_FACTOR);
-      held.add(sizeBytes);
+      reservation.add(sizeBytes);
       for (const text of response.warnings) warnings.add(text);
-      for (const [build, id] of Object.entries(response.naming?.indexes ?? {}))
+      for (const [build, id] of Object.entries(response.symbolization?.indexes ?? {}))
         usedIndexes?.set(build, joinIndexIds(usedIndexes.get(build), id));
       return response;
     };
@@ -456,7 +459,9 @@ export class QueryAttempt {
       queries: [{ query }],
       blocks: leaf.blocks.map(({ meta }) => meta),
       ...leafDeletions(leaf.blocks),
-      allowedOmissions: this.#terms.isRetry ? AllowedOmissions.CORRUPT_OR_MISSING : AllowedOmissions.CORRUPT,
+      allowedOmissions: this.#context.isRetry
+        ? AllowedOmissions.CORRUPT_OR_MISSING
+        : AllowedOmissions.CORRUPT,
       maxResponseBytes: BigInt(this.#settings.maxResponseBytes),
       symbolizedTenants,
       ...(downsampling && { downsampling: { ...downsampling, maxSamplingInterval, rolledUp } }),
@@ -477,7 +482,7 @@ export class QueryAttempt {
     await Promise.all(blocks.map((block) => this.#deps.corruptBlocks.note(block, this.signal)));
     if (isComplete) return;
     this.#deps.metrics.incompleteQueries.inc();
-    reportIncomplete(omissionWarning(blocks), this.#deps.limitsFor(scope.tenants), this.#terms.warnings);
+    reportIncomplete(omissionWarning(blocks), this.#deps.limitsFor(scope.tenants), this.#context.warnings);
   }
 
   #countRead(plan: ReadPlan, { usage }: InvokeResponse, explanation: PlanExplanation): void {

@@ -16,7 +16,7 @@ import { AllowedOmissions } from "@hearth/proto/hearth/query/v1";
 import { MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
 
 import { blockMeta, callOf, END_MS, START_MS, type TestFrontend, testFrontend } from "../../test/fakes.ts";
-import { CallReading } from "../call-reading.ts";
+import { ClientQuery } from "../client-query.ts";
 import { LABEL_SECTIONS, SAMPLE_SECTIONS } from "../plan/planned-blocks.ts";
 import { TIMEOUT_MESSAGE } from "../query-errors.ts";
 import type { Query } from "./query-attempt.ts";
@@ -280,7 +280,7 @@ describe("QueryExecutor.run", () => {
         { allowEstimates },
         { leafBytes: 1, maxConcurrentReads: 1, exactTimeoutMs: 45_000 },
       );
-      const reading = new CallReading(new Headers({ "X-Hearth-Exact": `${exact}` }), test.clock);
+      const clientQuery = new ClientQuery(new Headers({ "X-Hearth-Exact": `${exact}` }), test.clock);
       const startMs = END_MS + 1 - 60 * HOUR_MS;
       test.metastore.blocks = [
         Array.from({ length: 60 }, (_, hour) =>
@@ -296,7 +296,7 @@ describe("QueryExecutor.run", () => {
         return { case: "labelNames", value: { names: [blocks[0]!.id!] } };
       };
       const outcome = test.frontend.executor
-        .run({ ...scope, range: { startMs, endMs: END_MS } }, query, callOf({ reading }))
+        .run({ ...scope, range: { startMs, endMs: END_MS } }, query, callOf({ clientQuery }))
         .catch((error: unknown) => error)
         .then((result) => ({ result, endMs: test.clock.monotonicMs() }));
       await test.clock.advance(45_000);

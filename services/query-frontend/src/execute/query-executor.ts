@@ -12,7 +12,7 @@ import { withServiceName, isMissingObject, queryError, tooSlow } from "../query-
 import { type QueryScope, wireRange } from "../plan/query-scope.ts";
 import { RunningQueries } from "./running-queries.ts";
 import {
-  FramesRenamed,
+  DebugInfoChanged,
   joinEstimates,
   type PlanReader,
   type Query,
@@ -35,7 +35,7 @@ const NO_PLAN: PlanReader = {
   estimates: [],
   mostStacks: () => 0,
   read: async () => [],
-  shown: () => undefined,
+  matched: () => undefined,
   refined: async () => undefined,
 };
 
@@ -99,7 +99,8 @@ export class QueryExecutor {
       let result = await work(first, attempt.signal);
       const plans = await Promise.all(first.map(async (plan) => (await plan.refined()) ?? plan));
       if (plans.some((plan, i) => plan !== first[i])) result = await work(plans, attempt.signal);
-      for (const plan of plans) context.reading?.noteEstimate(joinEstimates(plan.estimates), plan.shown());
+      for (const plan of plans)
+        context.clientQuery?.noteEstimate(joinEstimates(plan.estimates), plan.matched());
       return result;
     });
   }
@@ -164,9 +165,9 @@ export class QueryExecutor {
   #withReplanning<T>(context: TenantContext, work: (attempt: QueryAttempt) => Promise<T>): Promise<T> {
     const { clock, limitsFor } = this.#deps;
     const { timeoutMs, exactTimeoutMs } = this.#settings;
-    const { reading, tenants } = context;
+    const { clientQuery, tenants } = context;
     const time =
-      reading && (reading.wantsExact || !limitsFor(tenants).allowEstimates)
+      clientQuery && (clientQuery.wantsExact || !limitsFor(tenants).allowEstimates)
         ? { limitMs: exactTimeoutMs, setting: "-query-frontend.exact-timeout" }
         : { limitMs: timeoutMs, setting: "-query-backend.client-timeout" };
     return this.running.run(context, async () => {
@@ -186,18 +187,18 @@ export class QueryExecutor {
   async #attempts<T>(context: TenantContext, work: (attempt: QueryAttempt) => Promise<T>): Promise<T> {
     const unusableRollups: string[] = [];
     for (let isRetry = false; ;) {
-      using heldMetadata = this.#metadata.hold(fairnessKeyOf(context.tenants));
+      using metadataMemory = this.#metadata.reserve(fairnessKeyOf(context.tenants));
       using stop = childController(context.signal);
-      const terms = { ...context, signal: stop.signal, heldMetadata, isRetry, unusableRollups };
+      const attemptContext = { ...context, signal: stop.signal, metadataMemory, isRetry, unusableRollups };
       try {
-        return await work(new QueryAttempt(this.#settings, this.#deps, terms));
+        return await work(new QueryAttempt(this.#settings, this.#deps, attemptContext));
       } catch (error) {
         stop.abort(error);
         if (error instanceof RollupsUnusable && error.ids.some((id) => !unusableRollups.includes(id))) {
           unusableRollups.push(...error.ids);
           continue;
         }
-        if (isRetry || !(isMissingObject(error) || error instanceof FramesRenamed)) throw error;
+        if (isRetry || !(isMissingObject(error) || error instanceof DebugInfoChanged)) throw error;
         if (isMissingObject(error))
           this.#deps.logger.info("an object has vanished; planning the query again", { error });
         isRetry = true;

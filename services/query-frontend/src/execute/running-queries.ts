@@ -1,10 +1,10 @@
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import { ResourcePool } from "@hearth/runtime";
-import type { CallReading } from "../call-reading.ts";
+import type { ClientQuery } from "../client-query.ts";
 
 interface RunningCall {
   readonly tenants: readonly string[];
-  readonly reading?: CallReading | undefined;
+  readonly clientQuery?: ClientQuery | undefined;
 }
 
 /** Limits the number of queries that each tenant runs concurrently, and knows their progress. */
@@ -22,7 +22,7 @@ export class RunningQueries {
    *
    * @throws {ResourceExhaustedError} if any of the tenants has already reached the limit.
    */
-  async run<T>({ tenants, reading }: RunningCall, query: () => Promise<T>): Promise<T> {
+  async run<T>({ tenants, clientQuery }: RunningCall, query: () => Promise<T>): Promise<T> {
     if (!tenants.every((tenant) => this.#running.fits(tenant, 1))) {
       throw new ResourceExhaustedError(
         `too many concurrent queries of this tenant: limit=${this.#running.maxPerKey} ` +
@@ -31,8 +31,8 @@ export class RunningQueries {
       );
     }
     for (const tenant of tenants) this.#running.add(tenant, 1);
-    const call = { tenants, reading };
-    if (reading?.id) this.#watched.add(call);
+    const call = { tenants, clientQuery };
+    if (clientQuery?.id) this.#watched.add(call);
     try {
       return await query();
     } finally {
@@ -42,10 +42,10 @@ export class RunningQueries {
   }
 
   /** Returns the JSON form of `hearth.v1.QueryProgress`. */
-  progressOf(tenants: readonly string[], id: string): CallReading["progress"] {
+  progressOf(tenants: readonly string[], id: string): ClientQuery["progress"] {
     for (const call of this.#watched)
-      if (call.reading?.id === id && call.tenants.join("|") === tenants.join("|"))
-        return call.reading.progress;
+      if (call.clientQuery?.id === id && call.tenants.join("|") === tenants.join("|"))
+        return call.clientQuery.progress;
     return { readCount: 0, finishedCount: 0 };
   }
 }

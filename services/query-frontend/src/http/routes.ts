@@ -11,7 +11,7 @@ import { pgo } from "../queries/pprof/pgo.ts";
 import { QueryParameters } from "../request/query-parameters.ts";
 import { renderDiff } from "../queries/trees/render-diff.ts";
 import { render, renderDot } from "../queries/trees/render.ts";
-import { CallReading, EXPLANATION_HEADER } from "../call-reading.ts";
+import { ClientQuery, EXPLANATION_HEADER } from "../client-query.ts";
 
 /**
  * A route handler. If it returns a string, the string is sent as plain text. Bytes are sent as they
@@ -66,13 +66,13 @@ async function respond(
       responseForm: { type: "message" as const },
       signal: gone.signal,
       warnings: new QueryWarnings(),
-      reading: new CallReading(header, frontend.clock),
+      clientQuery: new ClientQuery(header, frontend.clock),
     };
     const parameters = new QueryParameters(new URL(request.url, "http://localhost").searchParams);
     const body = await frontend.counter.count(call.tenants, () => handler(frontend, parameters, call));
     call.warnings.addIgnored("parameters", parameters.unused());
-    if (call.reading.warning) call.warnings.add(call.reading.warning);
-    if (call.reading.explanation) void reply.header(EXPLANATION_HEADER, call.reading.explanation);
+    if (call.clientQuery.warning) call.warnings.add(call.clientQuery.warning);
+    if (call.clientQuery.explanation) void reply.header(EXPLANATION_HEADER, call.clientQuery.explanation);
     const warning = call.warnings.header;
     if (warning !== undefined) void reply.header(WARNING_HEADER, warning);
     if (typeof body === "string") return reply.type("text/plain").send(body);

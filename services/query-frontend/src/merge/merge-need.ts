@@ -8,12 +8,13 @@ type Task = PoolTask<typeof mergeTasks> | PoolTask<typeof analysisTasks>;
 /**
  * The nodes that a result shows become objects, which take this much. Their number has a limit.
  */
-const SHOWN = { perByte: 24, perFlatByte: 8, maxBytes: 24 * 2 ** 20 };
+const RESULT_OBJECTS = { perByte: 24, perFlatByte: 8, maxBytes: 24 * 2 ** 20 };
 
 /** Predicts the memory of a merge or an analysis from the size of its partial results. */
 export function mergeNeed(task: Task, inputBytes: number): MemoryNeed {
-  const shownPerByte = isFlat(task) ? SHOWN.perFlatByte : SHOWN.perByte;
-  const bytes = memoryPerByte(task) * inputBytes + Math.min(shownPerByte * inputBytes, SHOWN.maxBytes);
+  const objectBytesPerByte = isFlat(task) ? RESULT_OBJECTS.perFlatByte : RESULT_OBJECTS.perByte;
+  const bytes =
+    memoryPerByte(task) * inputBytes + Math.min(objectBytesPerByte * inputBytes, RESULT_OBJECTS.maxBytes);
   return { kind: "merge", bytes };
 }
 
@@ -21,7 +22,7 @@ export function mergeNeed(task: Task, inputBytes: number): MemoryNeed {
 function memoryPerByte({ name, input }: Task): number {
   if (name === "analyze") return input.task.type === "comparison" ? 5 : 15;
   if (name === "merge" && (input.name === "flameGraph" || input.name === "strings")) return 5;
-  return ["settleRound", "detect", "check", "scan"].includes(name) ? 5 : 12;
+  return ["round", "detect", "check", "scan"].includes(name) ? 5 : 12;
 }
 
 /** The results of these tasks are mostly arrays of numbers. */

@@ -166,7 +166,7 @@ function task<Input>(definition: MergeTask<Input>): MergeTask<Input> {
 /** Converts an encoded `querier.v1.SelectMergeStacktracesResponse` to JSON. */
 function stacktracesJson(response: Uint8Array, limit: ResponseLimit): EncodedResponse {
   const schema = SelectMergeStacktracesResponseSchema;
-  return { bytes: encodeMessage(schema, fromBinary(schema, response), "json", limit), isCut: false };
+  return { bytes: encodeMessage(schema, fromBinary(schema, response), "json", limit), isClamped: false };
 }
 
 /** Draws the merged profiles as a Graphviz graph, which is empty if there are no samples. */

@@ -1,5 +1,5 @@
 import { releaseBytes, ResponseLimit } from "@hearth/runtime";
-import { settle } from "@hearth/tree";
+import { mergeRound } from "@hearth/tree";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
@@ -17,4 +17,4 @@ export const merge = workerTask(({ name, input, maxBytes }: MergeRequest) => {
   return transferring(merged, [merged.bytes.buffer]);
 });
 
-export const settleRound = workerTask(settle);
+export const round = workerTask(mergeRound);

@@ -9,7 +9,7 @@ import {
   type Encoding,
 } from "@hearth/runtime";
 import { fairnessKeyOf } from "@hearth/tenancy";
-import type { Round, Settlement } from "@hearth/tree";
+import type { Round, RoundResult } from "@hearth/tree";
 import { type MemoryPool, type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
 
 import { OVERFLOW_WARNING, type QueryContext } from "../query-warnings.ts";
@@ -136,12 +136,12 @@ export class Merger implements AsyncDisposable {
     const { buffers, cost } = measureMergeTask(name, input, this.#settings.workerMergeBytes);
     const isLarge = cost > this.#settings.workerMergeBytes;
     const startMs = this.#deps.clock.monotonicMs();
-    const { bytes, isCut, warning } = isLarge
+    const { bytes, isClamped, warning } = isLarge
       ? await this.#runInThread({ name, input }, { buffers, cost }, call)
       : await this.#runHere(name, input, call);
     const seconds = (this.#deps.clock.monotonicMs() - startMs) / 1000;
     this.#deps.metrics.mergeSeconds.observe({ place: isLarge ? "worker" : "main" }, seconds);
-    if (isCut) call.warnings.add(OVERFLOW_WARNING);
+    if (isClamped) call.warnings.add(OVERFLOW_WARNING);
     if (warning) call.warnings.add(warning);
     return bytes;
   }
@@ -166,11 +166,11 @@ export class Merger implements AsyncDisposable {
   }
 
   /** Finds out whether the backends' heaviest nodes determine the result, or we must ask again. */
-  settle(round: Round, call: MergeCall): Promise<Settlement> {
+  mergeRound(round: Round, call: MergeCall): Promise<RoundResult> {
     const buffers = round.sides.flat().flatMap(({ tree, bounds }) => [tree, bounds]);
     const pool = sizeOf(buffers) <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;
     return this.#analyze(buffers, call, (signal, share) =>
-      pool.run("settleRound", round, ownBuffers(buffers), signal, share),
+      pool.run("round", round, ownBuffers(buffers), signal, share),
     );
   }
 
@@ -262,7 +262,7 @@ export class Merger implements AsyncDisposable {
   ): Promise<Result> {
     const { clock, metrics, partialResults } = this.#deps;
     const sizeBytes = sizeOf(buffers);
-    using _ = partialResults.hold(fairnessKeyOf(call.tenants), sizeBytes);
+    using _ = partialResults.reserve(fairnessKeyOf(call.tenants), sizeBytes);
     // The UI cancels calls while the user types. Stopping a task means replacing its thread, so it
     // is cheaper to let a small task finish.
     const isLarge = sizeBytes > CANCELED_ANALYSIS_BYTES;
@@ -312,7 +312,7 @@ export class Merger implements AsyncDisposable {
     { signal, tenants }: MergeCall,
   ): Promise<EncodedResponse> {
     using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, signal);
-    using _ = this.#deps.partialResults.hold(fairnessKeyOf(tenants), sizeOf(buffers));
+    using _ = this.#deps.partialResults.reserve(fairnessKeyOf(tenants), sizeOf(buffers));
     try {
       const input = { ...task, maxBytes: this.#settings.maxResponseBytes };
       const pool = cost <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;

@@ -195,11 +195,11 @@ describe("SelectSeries", () => {
     await client.selectSeries(request);
     const range = { startTimeMs: times.start - 3_615_000n, endTimeMs: times.end + 3_600_000n };
     expect(test.metastore.queries).toMatchObject([range]);
-    const weighting = { startMs: Number(times.start) - 15_000, endMs: END_MS };
+    const proration = { startMs: Number(times.start) - 15_000, endMs: END_MS };
     expect(test.backend.requests).toMatchObject([
       {
         endTimeMs: times.end,
-        weighting: { ...weighting, readStartMs: range.startTimeMs, readEndMs: range.endTimeMs },
+        proration: { ...proration, readStartMs: range.startTimeMs, readEndMs: range.endTimeMs },
       },
     ]);
   });
@@ -224,7 +224,7 @@ describe("SelectSeries", () => {
     { name: "nothing if the range ends with a step", endMs: END_MS, readUntilMs: END_MS },
   ])("drops $name", async ({ endMs, readUntilMs }) => {
     await client.selectSeries({ ...request, end: BigInt(endMs) });
-    expect(test.backend.requests).toMatchObject([{ weighting: { endMs: readUntilMs } }]);
+    expect(test.backend.requests).toMatchObject([{ proration: { endMs: readUntilMs } }]);
   });
 
   it("averages over profiles if requested", async () => {

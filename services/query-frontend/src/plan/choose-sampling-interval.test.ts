@@ -1,8 +1,8 @@
 import { SAMPLING_INTERVALS } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 
-import { chooseSamplingInterval, type LeafDryRun, MAX_OVERDRAFT } from "./choose-sampling-interval.ts";
-import type { Tolerance } from "./query-scope.ts";
+import { chooseSamplingInterval, type LeafDryRun, MAX_BUDGET_FACTOR } from "./choose-sampling-interval.ts";
+import type { AllowedDownsampling } from "./query-scope.ts";
 
 const TOTAL = 2 ** 40;
 
@@ -10,7 +10,7 @@ const TOTAL = 2 ** 40;
 function choose(
   budgetMs: number,
   { fixedMs = 0, ...dryRun }: Partial<LeafDryRun> & { fixedMs?: number } = {},
-  more: Partial<Tolerance> = {},
+  more: Partial<AllowedDownsampling> = {},
 ) {
   const costsMs = SAMPLING_INTERVALS.map((samplingInterval) => fixedMs + TOTAL / samplingInterval);
   const usual = {
@@ -64,8 +64,10 @@ describe("chooseSamplingInterval", () => {
     }));
     const neededMs = choices.find(({ isAccurate }) => isAccurate)!.costMs;
     for (const { budgetMs, costMs, isAccurate } of choices) {
-      expect(costMs).toBeLessThanOrEqual(Math.max(budgetMs, Math.min(neededMs, MAX_OVERDRAFT * budgetMs)));
-      expect(isAccurate).toBe(neededMs <= MAX_OVERDRAFT * budgetMs);
+      expect(costMs).toBeLessThanOrEqual(
+        Math.max(budgetMs, Math.min(neededMs, MAX_BUDGET_FACTOR * budgetMs)),
+      );
+      expect(isAccurate).toBe(neededMs <= MAX_BUDGET_FACTOR * budgetMs);
     }
   });
 

@@ -1,7 +1,7 @@
 import { SAMPLING_INTERVALS } from "@hearth/block";
 import type { DryRunReport } from "@hearth/proto/hearth/query/v1";
 import type { QueryRange } from "../request/time-range.ts";
-import type { Tolerance } from "./query-scope.ts";
+import type { AllowedDownsampling } from "./query-scope.ts";
 
 /** The predicted costs of reading one leaf (a backend's share), at each sampling interval. */
 export interface LeafDryRun extends Omit<DryRunReport, "$typeName"> {
@@ -31,10 +31,10 @@ export interface SamplingIntervalChoice {
 const WANTED_SAMPLES = { graph: 85_000, point: 420 };
 
 /** A query may take this many times its budget in order to reach that accuracy. */
-export const MAX_OVERDRAFT = 3;
+export const MAX_BUDGET_FACTOR = 3;
 
 /** Whatever the budget, subsamples may cost this much if `minRetainedCount` needs them. */
-export const STRETCHED_BUDGET_MS = 1_000;
+export const EXTENDED_BUDGET_MS = 1_000;
 
 /**
  * Chooses the limit on the sampling interval (the most that one retained sample stands for), and
@@ -42,20 +42,20 @@ export const STRETCHED_BUDGET_MS = 1_000;
  * than one from the coarsest subsamples, so only the cost beyond theirs counts against the budget.
  * docs/internals/long-ranges.md#the-budget has an example.
  *
- * @param shown - the least value that the result shows, if a first read has measured it. Until
- *   then, we assume a graph of all stacks, or the chart of a function with 1%.
+ * @param matchedTotal - the least value that the result shows, if a first read has measured it.
+ *   Until then, we assume a graph of all stacks, or the chart of a function with 1%.
  */
 export function chooseSamplingInterval(
   dryRuns: readonly LeafDryRun[],
-  tolerance: Tolerance,
+  allowedDownsampling: AllowedDownsampling,
   budgetMs: number,
-  shown?: number,
+  matchedTotal?: number,
 ): SamplingIntervalChoice {
-  const { exactShare = 1, share = 1 / 2, steps, minRetainedCount = 0 } = tolerance;
+  const { exactShare = 1, share = 1 / 2, steps, minRetainedCount = 0 } = allowedDownsampling;
   const { startMs, endMs } = dryRunRange(dryRuns);
   const assumedShare = steps ? 0.01 / Math.max(1, (endMs - startMs) / steps.stepMs) : 1;
-  const total = shown ?? assumedShare * sum(dryRuns.map((dryRun) => dryRun.total));
-  const retainedCount = wantedSamplesOf(tolerance);
+  const total = matchedTotal ?? assumedShare * sum(dryRuns.map((dryRun) => dryRun.total));
+  const retainedCount = wantedSamplesOf(allowedDownsampling);
   // It would be no use to read some datasets more finely than a rollup among them allows.
   const finest = Math.max(...dryRuns.map(({ finestSamplingInterval }) => finestSamplingInterval));
   const choices = SAMPLING_INTERVALS.map((maxSamplingInterval, i) => ({
@@ -70,24 +70,27 @@ export function chooseSamplingInterval(
   const wanted = choices.findLastIndex(({ isAccurate }) => isAccurate);
   // Choices go from fine to coarse, so the lower index is the finer one. We take the finest that
   // fits the estimate's share of the budget. If it misses the wanted accuracy, we go finer until we
-  // reach that accuracy or the end of the overdraft.
+  // reach that accuracy or `MAX_BUDGET_FACTOR` budgets.
   const affordable = Math.min(
     within(share * budgetMs),
-    Math.max(wanted, within(MAX_OVERDRAFT * exactShare * budgetMs)),
+    Math.max(wanted, within(MAX_BUDGET_FACTOR * exactShare * budgetMs)),
   );
   const exactMs = sum(dryRuns.map(({ exactCostMs }) => exactCostMs));
   // `minRetainedCount` may demand a finer choice still. That must cost less than an exact result,
-  // and fit the stretched budget.
+  // and fit the extended budget.
   const needed = Math.max(
     choices.findLastIndex(({ isUsable }) => isUsable),
     choices.findIndex(({ costMs }) => costMs < exactMs),
-    within(STRETCHED_BUDGET_MS),
+    within(EXTENDED_BUDGET_MS),
   );
   return choices[Math.min(affordable, needed)]!;
 }
 
 /** Returns how many retained samples a graph should have, or each point of a chart. */
-export function wantedSamplesOf({ steps, retainedCount = WANTED_SAMPLES.graph }: Tolerance): number {
+export function wantedSamplesOf({
+  steps,
+  retainedCount = WANTED_SAMPLES.graph,
+}: AllowedDownsampling): number {
   return steps ? WANTED_SAMPLES.point : retainedCount;
 }
 

@@ -9,7 +9,7 @@ import fc from "fast-check";
 import { blockMeta } from "../../test/fakes.ts";
 import { layOutDownsampled, rollupWindowOf } from "./lay-out.ts";
 import { plannedBlocks, SAMPLE_SECTIONS } from "./planned-blocks.ts";
-import { leafRange, sampleTolerance } from "./query-scope.ts";
+import { leafRange, allowSubsamples } from "./query-scope.ts";
 
 /** These are the times at and around each full hour, and one in between. */
 const TIMES = Array.from({ length: 14 }, (_, hour) =>
@@ -32,11 +32,11 @@ const anyQuery = fc.record({
 
 it("reads each millisecond of the range in exactly one leaf, and only whole hours of rollups", () => {
   const property = fc.property(anyQuery, ({ range, spans, periods, stepMs, maxLeaves, leafBytes }) => {
-    const tolerance = sampleTolerance(
+    const allowedDownsampling = allowSubsamples(
       undefined,
       stepMs ? { steps: { ...range, endMs: range.endMs + 1, stepMs } } : {},
     );
-    const scope = { tenants: ["acme"], range, matchers: [], sections: SAMPLE_SECTIONS, tolerance };
+    const scope = { tenants: ["acme"], range, matchers: [], sections: SAMPLE_SECTIONS, allowedDownsampling };
     const window = rollupWindowOf(scope);
     const rollups = periods
       .filter(({ startMs, endMs }) => window && startMs < window.endMs && endMs > window.startMs)

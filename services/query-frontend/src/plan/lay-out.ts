@@ -43,10 +43,14 @@ const MIN_STEP_SHARE = 1 / 64;
 const USUAL_REACH_MS = 2 * 60_000;
 
 /** Returns the whole hours, or the whole steps of a series, that rollups may serve. */
-export function rollupWindowOf({ range, tolerance, weighting }: QueryScope): TimeSpan | undefined {
-  if (!tolerance?.hours && !tolerance?.minutes) return undefined;
-  const untilMs = range.endMs + 1 - (weighting ? USUAL_REACH_MS : 0);
-  const { startMs, endMs, stepMs } = tolerance.steps ?? { ...range, endMs: untilMs, stepMs: HOUR_MS };
+export function rollupWindowOf({ range, allowedDownsampling, proration }: QueryScope): TimeSpan | undefined {
+  if (!allowedDownsampling?.hours && !allowedDownsampling?.minutes) return undefined;
+  const untilMs = range.endMs + 1 - (proration ? USUAL_REACH_MS : 0);
+  const { startMs, endMs, stepMs } = allowedDownsampling.steps ?? {
+    ...range,
+    endMs: untilMs,
+    stepMs: HOUR_MS,
+  };
   const window = {
     startMs: Math.ceil(Math.max(0, startMs) / stepMs) * stepMs,
     endMs: Math.floor(endMs / stepMs) * stepMs,
@@ -101,14 +105,17 @@ export function* layOutDownsampled(
   const all = [...rollups, ...blocks];
   const readBytes = readBytesOf(all, bounds);
   // Each leaf works through the names of all its functions, so one is much cheaper than several.
-  if (!scope.tolerance?.steps && readBytes + all.length * own.blockCostBytes <= own.leafBytes)
+  if (!scope.allowedDownsampling?.steps && readBytes + all.length * own.blockCostBytes <= own.leafBytes)
     return { leaves: [{ blocks: all, fromMs: -Infinity, beforeMs: Infinity }], readBytes, rolledUp };
   return { leaves: leaves.filter((leaf) => hasTime(leaf, scope)), readBytes, rolledUp };
 }
 
 /** A step that the range cuts has less data but needs as many samples, so it is read by itself. */
-function spansOf(window: TimeSpan, { tolerance }: QueryScope): (TimeSpan & { refinement: number })[] {
-  const steps = tolerance?.steps;
+function spansOf(
+  window: TimeSpan,
+  { allowedDownsampling }: QueryScope,
+): (TimeSpan & { refinement: number })[] {
+  const steps = allowedDownsampling?.steps;
   if (!steps) return [{ startMs: -Infinity, endMs: Infinity, refinement: 0 }];
   const refinementOf = (lengthMs: number): number =>
     lengthMs &&
@@ -120,18 +127,19 @@ function spansOf(window: TimeSpan, { tolerance }: QueryScope): (TimeSpan & { ref
   ];
 }
 
-function downsampledBytes(dataset: Dataset, { tolerance, sections }: QueryScope): number {
+function downsampledBytes(dataset: Dataset, { allowedDownsampling, sections }: QueryScope): number {
   const bytesOf = (wanted: SectionKind): number =>
     Number(dataset.optionalSections.find(({ kind }) => kind === wanted)?.sizeBytes ?? 0);
   const rowBytes = bytesOf(SectionKind.HOURS) + sectionBytes(dataset, TIME_SERIES_SECTIONS);
-  if (tolerance?.reads === "totals") return (tolerance.minutes && bytesOf(SectionKind.MINUTES)) || rowBytes;
+  if (allowedDownsampling?.reads === "totals")
+    return (allowedDownsampling.minutes && bytesOf(SectionKind.MINUTES)) || rowBytes;
   const retainedBytes = Math.ceil(USUAL_RETAINED_SHARE * bytesOf(SectionKind.RETAINED));
   return retainedBytes > 0 ? rowBytes + retainedBytes : sectionBytes(dataset, sections);
 }
 
 /** Few profiles of a block outside the range last into it, so we rarely need its samples. */
-function withLikelyBytes(block: PlannedBlock, { weighting }: QueryScope): PlannedBlock {
-  if (!weighting || (block.maxTimeMs >= weighting.startMs && block.minTimeMs < weighting.endMs)) return block;
+function withLikelyBytes(block: PlannedBlock, { proration }: QueryScope): PlannedBlock {
+  if (!proration || (block.maxTimeMs >= proration.startMs && block.minTimeMs < proration.endMs)) return block;
   const rowBytes = sum(block.meta.datasets.map((dataset) => sectionBytes(dataset, TIME_SERIES_SECTIONS)));
   return { ...block, readBytes: Math.min(block.readBytes, rowBytes) };
 }

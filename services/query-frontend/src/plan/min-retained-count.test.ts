@@ -23,10 +23,10 @@ it.each([
     refinement: 0,
     total: TOTAL,
   };
-  const tolerance = { reads: "samples", hours: true, share: 1, minRetainedCount } as const;
+  const allowedDownsampling = { reads: "samples", hours: true, share: 1, minRetainedCount } as const;
   const { maxSamplingInterval } = chooseSamplingInterval(
     [{ ...dryRun, costsMs, exactCostMs }],
-    tolerance,
+    allowedDownsampling,
     0.7,
   );
   expect(Math.round(TOTAL / maxSamplingInterval)).toBe(retained);

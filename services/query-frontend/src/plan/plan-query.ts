@@ -188,30 +188,30 @@ const MAX_LINKED_GROWTH = 4;
 
 /** Splits a group of overlapping blocks that exceeds the target leaf size. */
 function* divided<B extends BlockToRead>(group: readonly B[], size: Size): Stepwise<QueryLeaf<B>[]> {
-  const pieces = yield* cutTime(group, size);
-  const fits = pieces.every(({ blocks }) => costOf(blocks, size) <= MAX_LINKED_GROWTH * size.leafBytes);
-  if (fits || size.minLeafMs || group.every(({ shard }) => shard === group[0]?.shard)) return pieces;
-  const units: QueryLeaf<B>[] = [];
-  for (const ofShard of yield* byShard(group)) yield* addUnits(units, overlapping(ofShard), size, divided);
-  return units;
+  const byTime = yield* cutTime(group, size);
+  const fits = byTime.every(({ blocks }) => costOf(blocks, size) <= MAX_LINKED_GROWTH * size.leafBytes);
+  if (fits || size.minLeafMs || group.every(({ shard }) => shard === group[0]?.shard)) return byTime;
+  const pieces: QueryLeaf<B>[] = [];
+  for (const ofShard of yield* byShard(group)) yield* addPieces(pieces, overlapping(ofShard), size, divided);
+  return pieces;
 }
 
 /** Most groups are single blocks, which take less time than a pause between them would. */
-const UNITS_PER_STEP = 256;
+const PIECES_PER_STEP = 256;
 
 type Divide = typeof divided;
 
-/** Adds each group to `units`, or its pieces if it is too large and can be divided. */
-function* addUnits<B extends BlockToRead>(
-  units: QueryLeaf<B>[],
+/** Adds each group to `pieces`, or its pieces if it is too large and can be divided. */
+function* addPieces<B extends BlockToRead>(
+  pieces: QueryLeaf<B>[],
   groups: readonly (readonly B[])[],
   size: Size,
   divide: Divide | undefined,
 ): Stepwise<void> {
   for (const group of groups) {
-    if (!divide || costOf(group, size) <= size.leafBytes) units.push(uncut(group));
-    else for (const part of yield* divide(group, size)) units.push(part);
-    if (units.length % UNITS_PER_STEP === 0 || group.length > 1) yield;
+    if (!divide || costOf(group, size) <= size.leafBytes) pieces.push(uncut(group));
+    else for (const part of yield* divide(group, size)) pieces.push(part);
+    if (pieces.length % PIECES_PER_STEP === 0 || group.length > 1) yield;
   }
 }
 
@@ -274,31 +274,31 @@ function* pack<B extends BlockToRead>(
   divide?: Divide,
 ): Stepwise<QueryLeaf<B>[]> {
   for (let size = bounds; ; size = { ...size, leafBytes: size.leafBytes * 2 }) {
-    const units: QueryLeaf<B>[] = [];
-    yield* addUnits(units, groups, size, divide);
-    const leaves = packInto(units, size);
+    const pieces: QueryLeaf<B>[] = [];
+    yield* addPieces(pieces, groups, size, divide);
+    const leaves = packInto(pieces, size);
     if (leaves.length <= bounds.maxLeaves) return leaves;
     yield;
   }
 }
 
 /**
- * Packs consecutive groups of blocks (`units`) into leaves, up to the target leaf size. Groups can
+ * Packs consecutive groups of blocks (`pieces`) into leaves, up to the target leaf size. Groups can
  * share a leaf only if they have the same time range.
  */
-function packInto<B extends BlockToRead>(units: readonly QueryLeaf<B>[], size: Size): QueryLeaf<B>[] {
+function packInto<B extends BlockToRead>(pieces: readonly QueryLeaf<B>[], size: Size): QueryLeaf<B>[] {
   const leaves: { blocks: B[]; fromMs: number; beforeMs: number }[] = [];
   let freeBytes = 0;
-  for (const { blocks, fromMs, beforeMs } of units) {
-    const unitBytes = costOf(blocks, size);
+  for (const { blocks, fromMs, beforeMs } of pieces) {
+    const pieceBytes = costOf(blocks, size);
     const leaf = leaves.at(-1);
     const isSame = leaf?.fromMs === fromMs && leaf.beforeMs === beforeMs;
-    if (leaf && isSame && unitBytes <= freeBytes) for (const block of blocks) leaf.blocks.push(block);
+    if (leaf && isSame && pieceBytes <= freeBytes) for (const block of blocks) leaf.blocks.push(block);
     else {
       leaves.push({ blocks: [...blocks], fromMs, beforeMs });
       freeBytes = size.leafBytes;
     }
-    freeBytes -= unitBytes;
+    freeBytes -= pieceBytes;
   }
   return leaves;
 }

@@ -1,7 +1,7 @@
 /**
  * Decides which data a query reads: all of it if that fits the budget, and otherwise the finest
  * downsampled data that does. Only stored data goes into the decision, never a clock or the load,
- * so the same question about the same data gets the same result.
+ * so the same query over the same data gets the same result.
  */
 import { rowsCostMs, samplesCostMs, type TimeSpan, kindOfLevel } from "@hearth/block";
 import { SectionKind } from "@hearth/proto/hearth/block/v1";
@@ -13,13 +13,13 @@ import {
   type LeafDryRun,
   sum,
   dryRunRange,
-  MAX_OVERDRAFT,
-  STRETCHED_BUDGET_MS,
+  MAX_BUDGET_FACTOR,
+  EXTENDED_BUDGET_MS,
 } from "./choose-sampling-interval.ts";
 import { layOutDownsampled, layOutExact, type Layout, rollupWindowOf } from "./lay-out.ts";
 import type { PlanBounds } from "./plan-query.ts";
 import type { PlannedBlock } from "./planned-blocks.ts";
-import type { QueryScope, Tolerance } from "./query-scope.ts";
+import type { QueryScope, AllowedDownsampling } from "./query-scope.ts";
 import { SERVICE_NAME_LABEL } from "../request/selectors.ts";
 
 export interface ReadPlan extends Layout {
@@ -34,7 +34,7 @@ export interface ReadPlan extends Layout {
   /** Tells people why this data was chosen. */
   readonly reason: string;
   /** Plans an estimate again, for a result that has turned out to show a value this small. */
-  readonly refine?: (shown: number) => Promise<ReadPlan>;
+  readonly refine?: (matchedTotal: number) => Promise<ReadPlan>;
 }
 
 export interface PlannerDeps {
@@ -59,7 +59,7 @@ async function planFrom(
   deps: PlannerDeps,
 ): Promise<ReadPlan> {
   const { bounds, budgetMs, inTimeSlices } = deps;
-  const { tolerance } = scope;
+  const { allowedDownsampling } = scope;
   const hasRollups = blocks.some(({ meta }) => kindOfLevel(meta.level).type === "rollup");
   const exact = async (reason: string, own = scope): Promise<ReadPlan> => {
     const all = hasRollups ? await deps.findBlocks(own) : blocks;
@@ -69,15 +69,15 @@ async function planFrom(
       reason: `Exact, because ${reason}.`,
     };
   };
-  if (!tolerance) return exact("the caller or the kind of query demands it");
+  if (!allowedDownsampling) return exact("the caller or the kind of query demands it");
 
-  const { reads, minutes = false, hours } = tolerance;
+  const { reads, minutes = false, hours } = allowedDownsampling;
   const allMs = await inTimeSlices(costOf(blocks, scope, reads));
-  const limitMs = (tolerance.exactShare ?? 1) * budgetMs;
-  const weighed = (costMs: number): string =>
+  const limitMs = (allowedDownsampling.exactShare ?? 1) * budgetMs;
+  const comparedToBudget = (costMs: number): string =>
     `all ${reads} take about ${Math.ceil(costMs)} ms to read, and the budget is ${Math.ceil(limitMs)} ms`;
-  if (allMs <= limitMs) return exact(weighed(allMs));
-  if (!hasRollups && !blocks.some((block) => isDownsampled(block, tolerance)))
+  if (allMs <= limitMs) return exact(comparedToBudget(allMs));
+  if (!hasRollups && !blocks.some((block) => isDownsampled(block, allowedDownsampling)))
     return exact("these blocks have no suitable downsampled data");
 
   const layout = { ...(await inTimeSlices(layOutDownsampled(blocks, scope, bounds))), scope };
@@ -86,46 +86,48 @@ async function planFrom(
     downsampling: { maxSamplingInterval, minutes, hours },
     reason,
   });
-  if (reads === "totals") return planOf(0, `Exact totals from summed rows, because ${weighed(allMs)}.`);
+  if (reads === "totals")
+    return planOf(0, `Exact totals from summed rows, because ${comparedToBudget(allMs)}.`);
 
   // Metadata knows no labels but the service and the type, so the backends must look at the rows.
   const dryRuns = await deps.dryRun(planOf(Infinity));
   if (dryRuns.every(({ services }) => services.length === 0)) return planOf(1, "No profile matches.");
   const exactMs = sum(dryRuns.map(({ exactCostMs }) => exactCostMs));
   const narrow = narrowed(scope, dryRuns);
-  if (exactMs <= limitMs) return exact(weighed(exactMs), narrow);
+  if (exactMs <= limitMs) return exact(comparedToBudget(exactMs), narrow);
 
   let ofBlocks: ReadPlan | undefined;
-  const choose = async (shown?: number): Promise<ReadPlan> => {
-    if (shown !== undefined && exactMs <= MAX_OVERDRAFT * limitMs)
+  const choose = async (matchedTotal?: number): Promise<ReadPlan> => {
+    if (matchedTotal !== undefined && exactMs <= MAX_BUDGET_FACTOR * limitMs)
       return exact("the filter leaves too few samples for an estimate", narrow);
     const { maxSamplingInterval, costMs, isAccurate, isUsable } = chooseSamplingInterval(
       dryRuns,
-      tolerance,
+      allowedDownsampling,
       budgetMs,
-      shown,
+      matchedTotal,
     );
     if (!hasRollups && costMs >= exactMs) return exact("no subsample that is fine enough would save much");
 
-    const dryRunLimitMs = isUsable ? budgetMs : Math.max(budgetMs, STRETCHED_BUDGET_MS);
+    const dryRunLimitMs = isUsable ? budgetMs : Math.max(budgetMs, EXTENDED_BUDGET_MS);
     if (
       hasRollups &&
       !isAccurate &&
       DRY_RUN_SHARE * (await inTimeSlices(costOf(blocks, narrow, "totals"))) <= dryRunLimitMs
     ) {
       ofBlocks ??= await planFrom(await deps.findBlocks(narrow), narrow, deps);
-      const finer = shown !== undefined && ofBlocks.refine ? await ofBlocks.refine(shown) : ofBlocks;
+      const finer =
+        matchedTotal !== undefined && ofBlocks.refine ? await ofBlocks.refine(matchedTotal) : ofBlocks;
       if (
         finer.downsampling
           ? finer.downsampling.maxSamplingInterval < maxSamplingInterval
-          : exactMs <= MAX_OVERDRAFT * budgetMs
+          : exactMs <= MAX_BUDGET_FACTOR * budgetMs
       )
         return finer;
     }
-    const kind = shown === undefined ? "An estimate" : "A finer estimate of what the filter leaves,";
+    const kind = matchedTotal === undefined ? "An estimate" : "A finer estimate of what the filter leaves,";
     return planOf(
       maxSamplingInterval,
-      `${kind} from subsamples that take about ${Math.ceil(costMs)} ms, because ${weighed(exactMs)}.`,
+      `${kind} from subsamples that take about ${Math.ceil(costMs)} ms, because ${comparedToBudget(exactMs)}.`,
     );
   };
   const plan = await choose();
@@ -154,7 +156,7 @@ export function* affordableStart(
 function* costOf(
   blocks: readonly PlannedBlock[],
   { range, matchers }: QueryScope,
-  reads: Tolerance["reads"],
+  reads: AllowedDownsampling["reads"],
 ): Stepwise<number> {
   const service = matchers.find(
     ({ name, type }) => name === SERVICE_NAME_LABEL && type === MatchType.EQUAL,
@@ -178,7 +180,7 @@ function* costOf(
   return costMs;
 }
 
-function isDownsampled({ meta }: PlannedBlock, { reads, minutes }: Tolerance): boolean {
+function isDownsampled({ meta }: PlannedBlock, { reads, minutes }: AllowedDownsampling): boolean {
   const wanted = reads === "samples" ? SectionKind.SUBSAMPLES : minutes && SectionKind.MINUTES;
   return meta.datasets.some(({ optionalSections }) => optionalSections.some(({ kind }) => kind === wanted));
 }

@@ -17,28 +17,28 @@ export interface QueryScope {
   /** The sections that the query reads from each dataset. */
   readonly sections: readonly SectionKind[];
   /** Says which coarser data may be read to meet the budget. If unset, all data is read. */
-  readonly tolerance?: Tolerance | undefined;
+  readonly allowedDownsampling?: AllowedDownsampling | undefined;
   /** A lower limit than usual on the number of backend calls, for a query with large reports. */
   readonly maxLeaves?: number;
   /** Whether a summed row is read if its interval touches the range, even if its time does not. */
   readonly wholeSums?: boolean;
   /** If unset, profiles count whole, by their timestamp. */
-  readonly weighting?: Weighting | undefined;
-  /** Rows are read this far outside a weighted range. By default, as far as a profile can last. */
+  readonly proration?: Proration | undefined;
+  /** Rows are read this far outside a prorated range. By default, as far as a profile can last. */
   readonly marginMs?: number | undefined;
   /** Whether backends probably keep all rows of a leaf, to infer the time that each covers. */
   readonly keepsRows?: boolean;
 }
 
 /** Makes each profile count by the share of its duration that lies in this time span. */
-export interface Weighting extends TimeSpan {
+export interface Proration extends TimeSpan {
   readonly gaugeUnitMs: number;
   readonly nowMs?: number;
   readonly includesEnd?: boolean;
 }
 
 /** Describes the downsampled data that can answer a query. */
-export interface Tolerance {
+export interface AllowedDownsampling {
   /** Whether the query needs only the totals of rows, which stay exact, or their samples. */
   readonly reads: "totals" | "samples";
   /**
@@ -57,7 +57,7 @@ export interface Tolerance {
   readonly share?: number;
   /** The number of retained samples to aim for, if fewer than usual will do. */
   readonly retainedCount?: number;
-  /** With fewer samples the result is of no use, so a small budget is stretched to get them. */
+  /** With fewer samples the result is of no use, so a small budget is extended to get them. */
   readonly minRetainedCount?: number;
   /** If above 0, the result keeps only this many of the largest series. */
   readonly maxSeries?: number;
@@ -66,13 +66,13 @@ export interface Tolerance {
 }
 
 /**
- * Returns the tolerance of a query for samples. A lookup by ID must be exact, because subsamples
- * have no IDs, so it gets undefined.
+ * Lets a query for samples be estimated. A lookup by ID must be exact, because subsamples have no
+ * IDs, so it gets undefined.
  */
-export function sampleTolerance(
+export function allowSubsamples(
   selector: IdSelector | undefined,
-  more: Partial<Tolerance> = {},
-): Tolerance | undefined {
+  more: Partial<AllowedDownsampling> = {},
+): AllowedDownsampling | undefined {
   return selectsIds(selector) ? undefined : { reads: "samples", hours: true, ...more };
 }
 
@@ -86,7 +86,7 @@ export function selectsIds({ spanIds, traceIds, profileIds }: IdSelector = {}): 
 const LEAF_SIZE_DIVISOR = 8;
 
 export function boundsOf(
-  { maxLeaves = Infinity, keepsRows, weighting }: QueryScope,
+  { maxLeaves = Infinity, keepsRows, proration }: QueryScope,
   usual: PlanBounds,
 ): PlanBounds {
   const divisor = keepsRows ? LEAF_SIZE_DIVISOR : 1;
@@ -95,7 +95,7 @@ export function boundsOf(
     maxLeaves: Math.min(usual.maxLeaves, maxLeaves),
     leafBytes: usual.leafBytes / divisor,
     blockCostBytes: usual.blockCostBytes / divisor,
-    ...(weighting && { minLeafMs: MIN_CADENCE_MS }),
+    ...(proration && { minLeafMs: MIN_CADENCE_MS }),
   };
 }
 
@@ -104,10 +104,10 @@ export function boundsOf(
  * profiles). By default, that is the coarsest one.
  */
 export function outerRange(
-  { range, wholeSums, weighting, marginMs }: QueryScope,
+  { range, wholeSums, proration, marginMs }: QueryScope,
   blockResolutionMs = DOWNSAMPLED_KINDS.at(-1)!.resolutionMs,
 ): QueryRange {
-  if (weighting) return withMargins(range, marginMs);
+  if (proration) return withMargins(range, marginMs);
   const resolutionMs = wholeSums && blockResolutionMs;
   if (!resolutionMs) return range;
   const floor = (timeMs: number): number => Math.floor(timeMs / resolutionMs) * resolutionMs;
@@ -115,7 +115,7 @@ export function outerRange(
 }
 
 /**
- * Returns the timestamps that matter for a weighted range. Earlier profiles can reach into it. So
+ * Returns the timestamps that matter for a prorated range. Earlier profiles can reach into it. So
  * can later sums, which have the time of their last profile.
  */
 export function withMargins(
@@ -147,12 +147,12 @@ export function leafRange(
 
 /** Returns the fields of a leaf's request that say which times it reads, and how they count. */
 export function leafTimes(
-  { weighting, ...plain }: QueryScope,
+  { proration, ...plain }: QueryScope,
   leaf: QueryLeaf<PlannedBlock>,
-): ReturnType<typeof leafRange> & { weighting?: Weighting & Record<"readStartMs" | "readEndMs", bigint> } {
-  if (!weighting) return leafRange(plain, leaf);
-  const { startTimeMs: readStartMs, endTimeMs: readEndMs } = leafRange({ ...plain, weighting }, leaf);
-  return { ...leafRange(plain, leaf), weighting: { ...weighting, readStartMs, readEndMs } };
+): ReturnType<typeof leafRange> & { proration?: Proration & Record<"readStartMs" | "readEndMs", bigint> } {
+  if (!proration) return leafRange(plain, leaf);
+  const { startTimeMs: readStartMs, endTimeMs: readEndMs } = leafRange({ ...plain, proration }, leaf);
+  return { ...leafRange(plain, leaf), proration: { ...proration, readStartMs, readEndMs } };
 }
 
 export function wireRange({ startMs, endMs }: QueryRange): { startTimeMs: bigint; endTimeMs: bigint } {

@@ -5,7 +5,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { allowedMaxNodes } from "@hearth/limits";
 import { AnalysisOptionsSchema, type SampleFilter } from "@hearth/proto/hearth/v1";
 
-import type { Weighting } from "../plan/query-scope.ts";
+import type { Proration } from "../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { filteredSelection, type SampleSelector } from "../request/sample-filter.ts";
 import { type Matcher, profileSelection } from "../request/selectors.ts";
@@ -18,7 +18,7 @@ export interface SampleSelection {
   readonly matchers: readonly Matcher[];
   readonly selector?: SampleSelector | undefined;
   /** If set, each profile counts by the share of its duration that lies in the range. */
-  readonly weighting?: Weighting | undefined;
+  readonly proration?: Proration | undefined;
 }
 
 const DEFAULT_MAX_ROWS = 2000;

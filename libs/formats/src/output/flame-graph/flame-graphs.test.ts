@@ -94,7 +94,7 @@ describe("sums beyond the largest signed 64-bit integer", () => {
   it("are clamped in a flame graph, while small values stay exact", () => {
     const drawn = drawFlameGraph(trees, 0, "binary", ResponseLimit.NONE);
     const { total, names, levels } = fromBinary(FlameGraphSchema, drawn.bytes);
-    expect({ total, isCut: drawn.isCut }).toEqual({ total: largest, isCut: true });
+    expect({ total, isClamped: drawn.isClamped }).toEqual({ total: largest, isClamped: true });
     const leaves = levels.at(-1)!.values;
     const widths = new Map(
       Array.from({ length: leaves.length / 4 }, (_, bar) => [
@@ -110,11 +110,11 @@ describe("sums beyond the largest signed 64-bit integer", () => {
   it("are clamped in a diff", () => {
     const drawn = drawDiff(trees, trees, 0, "binary", ResponseLimit.NONE);
     const { total, leftTicks, rightTicks } = fromBinary(FlameGraphDiffSchema, drawn.bytes);
-    expect({ total, leftTicks, rightTicks, isCut: drawn.isCut }).toEqual({
+    expect({ total, leftTicks, rightTicks, isClamped: drawn.isClamped }).toEqual({
       total: largest,
       leftTicks: largest,
       rightTicks: largest,
-      isCut: true,
+      isClamped: true,
     });
   });
 });

@@ -1,4 +1,4 @@
-import { fitTotal } from "@hearth/columns";
+import { clampTotal } from "@hearth/columns";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import {
@@ -43,7 +43,7 @@ export function drawTree(
   format: Encoding,
   limit: ResponseLimit,
 ): EncodedResponse {
-  const { tree, isCut } = clamped(whole);
+  const { tree, isClamped } = clamped(whole);
   const { total, maxSelf, ...bars } = flameGraph(truncateTree(tree, maxNodes));
   const bytes = encodeBars(
     bars,
@@ -54,7 +54,7 @@ export function drawTree(
     format,
     limit,
   );
-  return { bytes, isCut };
+  return { bytes, isClamped };
 }
 
 /**
@@ -64,8 +64,8 @@ export function drawTree(
  * @throws {InvalidArgumentError} if the names of the nodes are too large in total.
  */
 export function encodeMergedTree(trees: EncodedTrees, maxNodes: number): EncodedResponse {
-  const { tree, isCut } = clamped(sumTrees(trees));
-  return { bytes: encodePyroscopeTree(truncateTree(tree, maxNodes), scaledLimit(MAX_NAME_BYTES)), isCut };
+  const { tree, isClamped } = clamped(sumTrees(trees));
+  return { bytes: encodePyroscopeTree(truncateTree(tree, maxNodes), scaledLimit(MAX_NAME_BYTES)), isClamped };
 }
 
 /**
@@ -97,13 +97,16 @@ export function drawDiff(
     ["leftTicks", leftTicks],
     ["rightTicks", rightTicks],
   ] as const;
-  return { bytes: encodeBars(bars, members, format, limit), isCut: sums.some(({ isCut }) => isCut) };
+  return {
+    bytes: encodeBars(bars, members, format, limit),
+    isClamped: sums.some(({ isClamped }) => isClamped),
+  };
 }
 
 /** Clamps the total of a tree to a signed 64-bit integer. */
-function clamped(tree: Tree): { tree: Tree; isCut: boolean } {
-  const { column, isCut } = fitTotal(tree.self);
-  return { tree: isCut ? { ...tree, self: column } : tree, isCut };
+function clamped(tree: Tree): { tree: Tree; isClamped: boolean } {
+  const { column, isClamped } = clampTotal(tree.self);
+  return { tree: isClamped ? { ...tree, self: column } : tree, isClamped };
 }
 
 export function sumTrees([first, ...others]: EncodedTrees): Tree {

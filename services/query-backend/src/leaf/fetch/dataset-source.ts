@@ -3,8 +3,8 @@ import {
   type Subsample,
   type DatasetMeta,
   decodeSubsamples,
-  decodeLogBatches,
-  decodeLogRows,
+  decodeBatches,
+  decodeBatchRows,
   decodeNames,
   decodeProfiles,
   decodeSeriesSection,
@@ -15,9 +15,9 @@ import {
   fetchRetainedSamples,
   fetchSections,
   hasSection,
-  isLog,
+  isUnmerged,
   pageOfRetainedSamples,
-  profileMarks,
+  profileHashes,
   type RangeReader,
   type SectionKind,
   type StoredRows,
@@ -36,12 +36,12 @@ import {
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import { throwIfAborted } from "@hearth/runtime";
 import type { Symbols } from "@hearth/symbols";
-import { unnamedBinaries, type FrameNamer, type FrameNaming } from "./frame-naming.ts";
+import { unnamedBinaries, type Symbolizer, type Symbolization } from "./symbolizer.ts";
 import { isFault, type KnownFaults } from "./known-faults.ts";
-import type { RunReader } from "./run-reader.ts";
+import type { CoalescingReader } from "./coalescing-reader.ts";
 import { MAX_CACHED_PAGES, type Pages, scanPages } from "./sample-pages.ts";
 import type { Cacheable, SectionCache } from "./section-cache.ts";
-import { type Draw, sizeOfSubsample } from "../subsample-choice.ts";
+import { type Sampling, sizeOfSubsample } from "../subsample-choice.ts";
 
 const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
   "series",
@@ -54,8 +54,9 @@ const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
 
 /**
  * Provides access to one dataset in a block. Its items are decoded on demand and then cached. An
- * item is a section, or a value that is derived from sections. A log (pushed batches, stored as
- * they arrived) looks like any other dataset: its rows are sorted, and each occurs only once.
+ * item is a section, or a value that is derived from sections. An unmerged dataset (pushed batches,
+ * stored as they arrived) looks like any other dataset: its rows are sorted, and each occurs only
+ * once.
  */
 export class DatasetSource {
   readonly meta: DatasetMeta;
@@ -67,17 +68,19 @@ export class DatasetSource {
    * For an estimate, set this before reading any symbols or samples. They then come from the chosen
    * subsample, a stored subset of the dataset's samples.
    */
-  draw: Draw | undefined;
+  sampling: Sampling | undefined;
   readonly #block: BlockMeta;
-  readonly #reader: RunReader;
+  readonly #reader: CoalescingReader;
   readonly #cache: SectionCache;
   readonly #faults: KnownFaults;
-  /** The batches of a log, from which both its samples and its stack traces are taken. */
+  /**
+   * The batches of an unmerged dataset, from which both its samples and its stack traces are taken.
+   */
   #batches: readonly ProfileColumns[] | undefined;
   /** These are kept until `release`, because several items may be derived from them. */
   #symbols: readonly Symbols[] | undefined;
-  readonly #namer: FrameNamer | undefined;
-  #naming: FrameNaming | undefined;
+  readonly #symbolizer: Symbolizer | undefined;
+  #symbolization: Symbolization | undefined;
   /** If this is set, the rows of all other pages appear to have no samples. */
   #wantedPages: readonly number[] | undefined;
 
@@ -89,7 +92,12 @@ export class DatasetSource {
   constructor(
     block: BlockMeta,
     positions: { block: number; dataset: number },
-    deps: { reader: RunReader; cache: SectionCache; faults: KnownFaults; namer?: FrameNamer | undefined },
+    deps: {
+      reader: CoalescingReader;
+      cache: SectionCache;
+      faults: KnownFaults;
+      symbolizer?: Symbolizer | undefined;
+    },
   ) {
     this.#block = block;
     this.meta = block.datasets[positions.dataset]!;
@@ -98,7 +106,7 @@ export class DatasetSource {
     this.#faults = deps.faults;
     this.#reader = deps.reader;
     this.#cache = deps.cache;
-    this.#namer = deps.namer;
+    this.#symbolizer = deps.symbolizer;
   }
 
   get blockId(): string {
@@ -111,7 +119,7 @@ export class DatasetSource {
 
   /** The size of the samples and symbols that are read. */
   get size(): Pick<DatasetMeta, "sampleCount" | "stacktraceCount"> {
-    return this.draw?.subsample ? sizeOfSubsample(this.draw.subsample) : this.meta;
+    return this.sampling?.subsample ? sizeOfSubsample(this.sampling.subsample) : this.meta;
   }
 
   /**
@@ -125,19 +133,20 @@ export class DatasetSource {
 
   /**
    * Identifies the debug information with which the stack traces are named, or is empty. It becomes
-   * empty if naming them fails.
+   * empty if symbolization fails.
    */
-  get namingKey(): string {
-    return this.#naming?.key ?? "";
+  get symbolizationKey(): string {
+    return this.#symbolization?.key ?? "";
   }
 
   /** Finds the debug information for native frames. Call this before reading any stack traces. */
-  async findNaming(signal: AbortSignal): Promise<void> {
+  async findSymbolization(signal: AbortSignal): Promise<void> {
     const { tenant } = this.meta;
-    if (!this.#namer?.isEnabled(tenant)) return;
+    if (!this.#symbolizer?.isEnabled(tenant)) return;
     const load = async (stop: AbortSignal): Promise<string[]> => buildIdsOf(await this.#storedSymbols(stop));
     const buildIds = await this.remember(`binaries/${this.#symbolsKey}`, load, signal);
-    this.#naming = buildIds.length > 0 ? await this.#namer.namingFor(tenant, buildIds, signal) : undefined;
+    this.#symbolization =
+      buildIds.length > 0 ? await this.#symbolizer.symbolizationFor(tenant, buildIds, signal) : undefined;
   }
 
   /** Tells whether {@link findIds} has ruled out all samples. */
@@ -163,7 +172,7 @@ export class DatasetSource {
   }
 
   async series(signal: AbortSignal): Promise<SeriesIndex> {
-    if (isLog(this.meta)) return (await this.#logRows(signal)).index;
+    if (isUnmerged(this.meta)) return (await this.#batchRows(signal)).index;
     return this.#item(
       "series",
       ["series"],
@@ -173,12 +182,12 @@ export class DatasetSource {
   }
 
   async rows(signal: AbortSignal): Promise<RowColumns> {
-    return (await (isLog(this.meta) ? this.#logRows(signal) : this.#storedRows(signal))).rows;
+    return (await (isUnmerged(this.meta) ? this.#batchRows(signal) : this.#storedRows(signal))).rows;
   }
 
   /** Like {@link rows}, but cheaper. The rows may lack their periods and numbers of samples. */
   totals(signal: AbortSignal): Promise<RowColumns> {
-    if (isLog(this.meta) || this.#cache.has(itemKey(this.#block, this.meta, "profiles")))
+    if (isUnmerged(this.meta) || this.#cache.has(itemKey(this.#block, this.meta, "profiles")))
       return this.rows(signal);
     const decode = (sections: Sections) => decodeTotals(sections.get("profiles")!, this.meta.seriesCount);
     return this.#item("totals", ["profiles"], decode, signal);
@@ -190,9 +199,9 @@ export class DatasetSource {
   }
 
   /** Returns a short hash of each profile, which reveals duplicates in other datasets. */
-  async marks(signal: AbortSignal): Promise<Float64Array> {
-    if (hasSection(this.meta, "minutes")) return (await this.sums("minutes", signal)).marks;
-    return this.remember("marks", async (stop) => profileMarks(await this.rows(stop)), signal);
+  async hashes(signal: AbortSignal): Promise<Float64Array> {
+    if (hasSection(this.meta, "minutes")) return (await this.sums("minutes", signal)).hashes;
+    return this.remember("hashes", async (stop) => profileHashes(await this.rows(stop)), signal);
   }
 
   async subsamples(signal: AbortSignal): Promise<readonly Subsample[]> {
@@ -225,9 +234,9 @@ export class DatasetSource {
     return pageOfRetainedSamples(retained, rows, selected, memory);
   }
 
-  async #logRows(signal: AbortSignal): Promise<{ index: SeriesIndex; rows: RowColumns }> {
+  async #batchRows(signal: AbortSignal): Promise<{ index: SeriesIndex; rows: RowColumns }> {
     const decode = (sections: Sections): { index: SeriesIndex; rows: RowColumns } => {
-      const { series, rows } = joinRows(decodeLogRows(sections.get("rows")!, this.meta));
+      const { series, rows } = joinRows(decodeBatchRows(sections.get("rows")!, this.meta));
       return { index: buildSeriesIndex(series), rows };
     };
     return this.#item("rows", ["rows"], decode, signal);
@@ -254,7 +263,7 @@ export class DatasetSource {
     stacktraceCount: number,
     signal: AbortSignal,
   ): Promise<Pages<SamplePage>> {
-    if (isLog(this.meta)) {
+    if (isUnmerged(this.meta)) {
       const rows = await this.rows(signal);
       return [{ rows, selected, samples: await this.#fromBatches("batches", joinSamples, signal) }];
     }
@@ -273,17 +282,21 @@ export class DatasetSource {
     return { read: async (offset, length) => bytes.subarray(offset - start, offset - start + length) };
   }
 
-  /** Returns the symbols, of which a log has one set for each batch. They are not cached. */
+  /**
+   * Returns the symbols, of which an unmerged dataset has one set for each batch. They are not
+   * cached.
+   */
   async symbols(signal: AbortSignal, memory?: Memory): Promise<readonly Symbols[]> {
     await this.#storedSymbols(signal, memory);
-    return this.#namedIfPossible((naming) => this.#namedSymbols(naming, signal), signal);
+    return this.#symbolizedIfPossible((symbolization) => this.#symbolized(symbolization, signal), signal);
   }
 
   /** Returns an item that is derived from the {@link symbols}, and caches it. */
-  fromSymbols<T>(item: string, take: (all: readonly Symbols[]) => T, signal: AbortSignal): Promise<T> {
-    return this.#namedIfPossible((naming) => {
-      const load = async (stop: AbortSignal): Promise<T> => take(await this.#namedSymbols(naming, stop));
-      return this.remember(`${item}/${this.#symbolsKey}/${naming?.key ?? ""}`, load, signal, true);
+  fromSymbols<T>(item: string, derive: (all: readonly Symbols[]) => T, signal: AbortSignal): Promise<T> {
+    return this.#symbolizedIfPossible((symbolization) => {
+      const load = async (stop: AbortSignal): Promise<T> =>
+        derive(await this.#symbolized(symbolization, stop));
+      return this.remember(`${item}/${this.#symbolsKey}/${symbolization?.key ?? ""}`, load, signal, true);
     }, signal);
   }
 
@@ -302,33 +315,36 @@ export class DatasetSource {
   }
 
   /** If native frames cannot be named, they keep their addresses. */
-  async #namedIfPossible<T>(
-    read: (naming: FrameNaming | undefined) => Promise<T>,
+  async #symbolizedIfPossible<T>(
+    read: (symbolization: Symbolization | undefined) => Promise<T>,
     signal: AbortSignal,
   ): Promise<T> {
     try {
-      return await read(this.#naming);
+      return await read(this.#symbolization);
     } catch (error) {
       throwIfAborted(signal);
-      if (!(error instanceof NamingError)) throw error;
-      this.#namer?.reportFailure(error.cause);
-      return read((this.#naming = undefined));
+      if (!(error instanceof SymbolizationError)) throw error;
+      this.#symbolizer?.reportFailure(error.cause);
+      return read((this.#symbolization = undefined));
     }
   }
 
-  async #namedSymbols(naming: FrameNaming | undefined, signal: AbortSignal): Promise<readonly Symbols[]> {
-    return withNames(await this.#storedSymbols(signal), naming, signal);
+  async #symbolized(
+    symbolization: Symbolization | undefined,
+    signal: AbortSignal,
+  ): Promise<readonly Symbols[]> {
+    return symbolizeAll(await this.#storedSymbols(signal), symbolization, signal);
   }
 
   async #storedSymbols(signal: AbortSignal, memory?: Memory): Promise<readonly Symbols[]> {
     const decode = (sections: Sections): readonly Symbols[] => {
-      if (!isLog(this.meta))
+      if (!isUnmerged(this.meta))
         return [decodeSymbols(sections.get("symbols")!, decodeNames(sections.get("names")!), memory)];
-      this.#batches = decodeLogBatches(sections.get("batches")!, this.meta);
+      this.#batches = decodeBatches(sections.get("batches")!, this.meta);
       return this.#batches.map(({ symbols }) => symbols);
     };
-    const kinds: SectionKind[] = isLog(this.meta) ? ["batches"] : ["names", "symbols"];
-    const meta = { ...this.meta, sections: this.draw?.subsample?.symbols ?? this.meta.sections };
+    const kinds: SectionKind[] = isUnmerged(this.meta) ? ["batches"] : ["names", "symbols"];
+    const meta = { ...this.meta, sections: this.sampling?.subsample?.symbols ?? this.meta.sections };
     const read = async (reader: RangeReader) =>
       decode(await fetchSections(meta, kinds, { reader, block: this.blockId }, signal));
     return (this.#symbols ??= await this.#readTwice(
@@ -339,18 +355,18 @@ export class DatasetSource {
 
   /** Tells the symbols of the subsamples apart in caches. */
   get #symbolsKey(): number {
-    return this.draw?.subsample?.symbols[0]!.offset ?? 0;
+    return this.sampling?.subsample?.symbols[0]!.offset ?? 0;
   }
 
   async #fromBatches<T>(
     item: string,
-    take: (batches: readonly ProfileColumns[]) => T,
+    derive: (batches: readonly ProfileColumns[]) => T,
     signal: AbortSignal,
   ): Promise<T> {
     const known = this.#batches;
-    if (known) return this.#item(item, [], () => take(known), signal);
+    if (known) return this.#item(item, [], () => derive(known), signal);
     const decode = (sections: Sections): T =>
-      take((this.#batches = decodeLogBatches(sections.get("batches")!, this.meta)));
+      derive((this.#batches = decodeBatches(sections.get("batches")!, this.meta)));
     return this.#item(item, ["batches"], decode, signal);
   }
 
@@ -406,19 +422,19 @@ type Sections = ReadonlyMap<SectionKind, Uint8Array>;
 type Decoder<T> = (sections: Sections, signal: AbortSignal) => T | Promise<T>;
 
 /** Keeps a failure of the debug information from being taken for corruption of the block. */
-class NamingError extends Error {}
+class SymbolizationError extends Error {}
 
-async function withNames(
+async function symbolizeAll(
   all: readonly Symbols[],
-  naming: FrameNaming | undefined,
+  symbolization: Symbolization | undefined,
   signal: AbortSignal,
 ): Promise<readonly Symbols[]> {
-  if (!naming) return all;
+  if (!symbolization) return all;
   const named: Symbols[] = [];
   try {
-    for (const symbols of all) named.push(await naming.apply(symbols, signal));
+    for (const symbols of all) named.push(await symbolization.apply(symbols, signal));
   } catch (cause) {
-    throw new NamingError("", { cause });
+    throw new SymbolizationError("", { cause });
   }
   return named;
 }

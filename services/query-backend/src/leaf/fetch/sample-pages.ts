@@ -1,4 +1,4 @@
-import { NO_LINES, PAGE_VALUES, readSamplePages, type DatasetMeta, type PageSource } from "@hearth/block";
+import { NO_SAMPLES, PAGE_VALUES, readSamplePages, type DatasetMeta, type PageSource } from "@hearth/block";
 import { Arena } from "@hearth/columns";
 import type { SamplePage } from "@hearth/profile";
 
@@ -28,9 +28,9 @@ export async function* scanPages(
   if (source.wanted) {
     const { stored } = source;
     const wanted = new Set(source.wanted);
-    const isWanted = (row: number): boolean => wanted.has(stored.places.page?.[row] ?? 0);
+    const isWanted = (row: number): boolean => wanted.has(stored.positions.page?.[row] ?? 0);
     const rows = { ...stored.rows, firstSample: new Uint32Array(stored.rows.count + 1) };
-    yield { rows, selected: selected.filter((row) => !isWanted(row)), samples: NO_LINES };
+    yield { rows, selected: selected.filter((row) => !isWanted(row)), samples: NO_SAMPLES };
     selected = selected.filter(isWanted);
   }
   const arena = spareArena ?? new Arena({ chunkBytes: 4 << 20 });

@@ -2,13 +2,13 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { compileSearch, MatcherBudget, MAX_MATCHING_STEPS } from "@hearth/labels";
 import type { StackFrameFilter } from "@hearth/proto/types/v1";
 import type { CallTree } from "../call-table.ts";
-import { FunctionMarks, MAX_MARKED_GROUPS } from "./function-marks.ts";
-import type { Numbered } from "../selection.ts";
+import { StackMatcher, MAX_MATCH_BITS } from "./stack-matcher.ts";
+import type { IndexedStacks } from "../selection.ts";
 import type { SharedTables } from "../stacks/shared-tables.ts";
 
-/** Keeps the stack traces whose mark, a number derived from their frames, equals `wanted`. */
+/** Keeps the stack traces for which `matcher` returns `wanted`. */
 export interface StackTest {
-  readonly marks: Pick<FunctionMarks, "of">;
+  readonly matcher: Pick<StackMatcher, "of">;
   readonly wanted: number;
 }
 
@@ -38,15 +38,16 @@ export function frameTests(filter: StackFrameFilter, tables: SharedTables): Stac
   const isExcluded: NameTest = (name) => names.has(name) || patterns.some((finds) => finds(name));
 
   const tests: StackTest[] = [];
-  // Each condition takes a bit, so we may need several marks. The first also has an exclusion bit.
-  for (let start = 0; start < required.length; start += MAX_MARKED_GROUPS - 1) {
-    const some = required.slice(start, start + MAX_MARKED_GROUPS - 1);
-    const marks = FunctionMarks.matching(start === 0 ? [...some, isExcluded] : some, tables);
-    const of = (calls: Numbered<CallTree>): Int32Array => {
+  // Each condition takes a bit, so we may need several matchers. The first also has an exclusion
+  // bit.
+  for (let start = 0; start < required.length; start += MAX_MATCH_BITS - 1) {
+    const some = required.slice(start, start + MAX_MATCH_BITS - 1);
+    const matcher = StackMatcher.matching(start === 0 ? [...some, isExcluded] : some, tables);
+    const of = (calls: IndexedStacks<CallTree>): Int32Array => {
       work.steps = 0;
-      return marks.of(calls);
+      return matcher.of(calls);
     };
-    tests.push({ marks: { of }, wanted: 2 ** some.length - 1 });
+    tests.push({ matcher: { of }, wanted: 2 ** some.length - 1 });
   }
   return tests;
 }

@@ -3,11 +3,11 @@ import { type ExactColumn, WORD } from "@hearth/columns";
 import {
   type SampleSelector,
   SampleSelectorSchema,
-  type ShownSum,
-  ShownSumSchema,
+  type MatchedSum,
+  MatchedSumSchema,
 } from "@hearth/proto/hearth/query/v1";
 import { frameTests, type StackTest } from "./frame-filter.ts";
-import { FunctionMarks } from "./function-marks.ts";
+import { StackMatcher } from "./stack-matcher.ts";
 import { selectProfiles } from "./select-rows.ts";
 import { idPredicate, type SamplePredicate, seriesWithIds } from "./select-samples.ts";
 import { type Needs, readsSamples, type Selection } from "../selection.ts";
@@ -25,7 +25,7 @@ export class SampleFilter {
   readonly #tests: StackTest[] = [];
   /** All pages of a dataset have the same stack traces. */
   readonly #kept = new WeakMap<object, Uint8Array>();
-  #passedTotal = 0;
+  #matchedTotal = 0;
 
   constructor(selector: SampleSelector | undefined, tables: SharedTables) {
     this.selector = selector ?? ALL_SAMPLES;
@@ -35,26 +35,26 @@ export class SampleFilter {
       const groups = [...withFunctions.map((name) => [name]), withoutFunctions];
       // The bits of all wanted functions are set, and the next bit, for unwanted ones, is clear.
       this.#tests.push({
-        marks: FunctionMarks.containing(groups, tables),
+        matcher: StackMatcher.containing(groups, tables),
         wanted: 2 ** withFunctions.length - 1,
       });
     }
     if (callSite.length > 0)
-      this.#tests.push({ marks: FunctionMarks.startingWith(callSite, tables), wanted: callSite.length });
+      this.#tests.push({ matcher: StackMatcher.startingWith(callSite, tables), wanted: callSite.length });
     if (frameFilter) this.#tests.push(...frameTests(frameFilter, tables));
     this.needs = { samples: hasSpans, calls: this.#tests.length > 0 };
     this.dropsSamples = readsSamples(this.needs);
   }
 
   /** Counts sums of samples that passed. They may come from a cache, so the query must tell us. */
-  countPassed({ low, high }: ExactColumn): void {
+  countMatched({ low, high }: ExactColumn): void {
     if (!this.dropsSamples) return;
-    for (let i = 0; i < low.length; i++) this.#passedTotal += low[i]! + WORD * (high?.[i] ?? 0);
+    for (let i = 0; i < low.length; i++) this.#matchedTotal += low[i]! + WORD * (high?.[i] ?? 0);
   }
 
   /** Returns the total that passed the filter, on which an estimate's margin of error depends. */
-  shown(): ShownSum[] {
-    return this.dropsSamples ? [create(ShownSumSchema, { total: this.#passedTotal })] : [];
+  matched(): MatchedSum[] {
+    return this.dropsSamples ? [create(MatchedSumSchema, { total: this.#matchedTotal })] : [];
   }
 
   /** Returns the selected rows that belong to the wanted profiles. */
@@ -69,8 +69,8 @@ export class SampleFilter {
     if (!calls || !this.needs.calls) return undefined;
     if (this.#kept.has(calls)) return this.#kept.get(calls);
     const kept = new Uint8Array(calls.numberOf.length).fill(1);
-    for (const { marks, wanted } of this.#tests) {
-      const found = marks.of(calls);
+    for (const { matcher, wanted } of this.#tests) {
+      const found = matcher.of(calls);
       for (let i = 0; i < kept.length; i++) kept[i]! &= found[i] === wanted ? 1 : 0;
     }
     this.#kept.set(calls, kept);

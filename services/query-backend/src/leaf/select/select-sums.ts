@@ -1,7 +1,7 @@
 import {
   hasSection,
-  HOLD_CLASS_MS,
-  marksIntersect,
+  DURATION_BUCKET_MS,
+  hashesIntersect,
   SUMMED_INTERVALS_MS,
   type SummedKind,
 } from "@hearth/block";
@@ -22,7 +22,7 @@ export class UnsuitableRollup extends Error {}
 export interface WholeMinutes {
   readonly sums: Selection;
   /** The minutes that lie only partly in the range, numbered by {@link minuteOf}. */
-  readonly cut: ReadonlySet<number>;
+  readonly partialMinutes: ReadonlySet<number>;
 }
 
 /** Selects summed rows in place of single ones, wherever they give the same totals. */
@@ -110,7 +110,7 @@ export class SumSelector {
     for (const other of this.#byService.get(serviceOf(source))!) {
       if (other.meta === source.meta || other.meta.minTimeMs > maxTimeMs || other.meta.maxTimeMs < minTimeMs)
         continue;
-      if (marksIntersect(await source.marks(signal), await other.marks(signal))) return true;
+      if (hashesIntersect(await source.hashes(signal), await other.hashes(signal))) return true;
     }
     return false;
   }
@@ -120,20 +120,23 @@ export function minuteOf(timeMs: number): number {
   return Math.floor(timeMs / MINUTE_MS);
 }
 
-function wholeMinutes(sums: Selection, { startMs, endMs, weighting }: LeafRequest): WholeMinutes {
+function wholeMinutes(sums: Selection, { startMs, endMs, proration }: LeafRequest): WholeMinutes {
   const rows = sums.rows!;
-  const cut = new Set<number>();
+  const partialMinutes = new Set<number>();
   const touching = sums.selected.filter((row) => {
     const [firstMs, lastMs] = [rows.firstTimeMs![row]!, rows.timeMs[row]!];
-    const reachMs = lastMs + meanDurationMs(rows, row) + HOLD_CLASS_MS;
+    const reachMs = lastMs + meanDurationMs(rows, row) + DURATION_BUCKET_MS;
     if (lastMs < startMs || firstMs > endMs) return false;
-    if (weighting && (reachMs <= weighting.startMs || firstMs > weighting.endMs)) return false;
-    const isInside = !weighting || (firstMs > weighting.startMs && reachMs <= weighting.endMs);
-    if (!isInside || firstMs < startMs || lastMs >= endMs) cut.add(minuteOf(lastMs));
+    if (proration && (reachMs <= proration.startMs || firstMs > proration.endMs)) return false;
+    const isInside = !proration || (firstMs > proration.startMs && reachMs <= proration.endMs);
+    if (!isInside || firstMs < startMs || lastMs >= endMs) partialMinutes.add(minuteOf(lastMs));
     return true;
   });
-  const selected = cut.size > 0 ? touching.filter((row) => !cut.has(minuteOf(rows.timeMs[row]!))) : touching;
-  return { sums: { ...sums, selected }, cut };
+  const selected =
+    partialMinutes.size > 0
+      ? touching.filter((row) => !partialMinutes.has(minuteOf(rows.timeMs[row]!)))
+      : touching;
+  return { sums: { ...sums, selected }, partialMinutes };
 }
 
 function serviceOf({ meta }: DatasetSource): string {

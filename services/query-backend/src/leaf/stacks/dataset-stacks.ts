@@ -2,7 +2,7 @@ import type { Arena, Memory } from "@hearth/columns";
 import type { Symbols } from "@hearth/symbols";
 import { CallTable, NO_ID, type CallTree } from "../call-table.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
-import type { Needs, Numbered, Selection } from "../selection.ts";
+import type { Needs, IndexedStacks, Selection } from "../selection.ts";
 import { SharedSymbols } from "./shared-symbols.ts";
 import type { LeafTables } from "./shared-tables.ts";
 
@@ -38,7 +38,7 @@ export class DatasetStacks {
     const own = (): Promise<readonly Symbols[]> => source.symbols(signal);
     // A chart of functions over a long range reads finer subsamples (subsets of the samples) than
     // other queries do, so no other query would gain from their stacks in the shared table.
-    if (this.#needs.onlyMarks && source.draw?.subsample)
+    if (this.#needs.onlyMatchesStacks && source.sampling?.subsample)
       return { calls: this.#unmerged((await source.symbols(signal, memory))[0]!, memory) };
     const large = async (): Promise<Pick<Selection, "calls" | "stacks">> =>
       this.#needs.buildsOwnCalls ? { stacks: ownStacks(await own()) } : { calls: ownCalls(await own()) };
@@ -60,7 +60,7 @@ export class DatasetStacks {
     return { table, isShared: true, numberOf };
   }
 
-  #unmerged(symbols: Symbols, memory: Memory): Numbered<CallTree> {
+  #unmerged(symbols: Symbols, memory: Memory): IndexedStacks<CallTree> {
     if (!this.#frames || !this.#hasCapacity(this.#frames)) this.#frames = new CallTable(NO_ID);
     const tree = this.#frames.unmerged(symbols, memory);
     return { table: { count: tree.parent.length, view: () => tree }, isShared: false, numberOf: tree.nodeOf };
@@ -71,18 +71,18 @@ export class DatasetStacks {
   }
 }
 
-function ownCalls(all: readonly Symbols[]): Numbered<CallTree> {
+function ownCalls(all: readonly Symbols[]): IndexedStacks<CallTree> {
   const table = new CallTable(NO_ID, all[0]?.stacktraces.parent.length);
   return { table, isShared: false, numberOf: mergeAll(table, all) };
 }
 
-function ownStacks(all: readonly Symbols[]): Numbered<Symbols> {
-  if (all.length === 1) return asItIs(all[0]!, all[0]!.stacktraces.parent.length);
+function ownStacks(all: readonly Symbols[]): IndexedStacks<Symbols> {
+  if (all.length === 1) return withStoredIndexes(all[0]!, all[0]!.stacktraces.parent.length);
   const table = new SharedSymbols(NO_ID);
   return { table, isShared: false, numberOf: mergeAll(table, all) };
 }
 
-function asItIs<View>(view: View, count: number): Numbered<View> {
+function withStoredIndexes<View>(view: View, count: number): IndexedStacks<View> {
   const numberOf = new Uint32Array(count);
   for (let i = 0; i < count; i++) numberOf[i] = i;
   return { table: { count, view: () => view }, isShared: false, numberOf, isAsStored: true };

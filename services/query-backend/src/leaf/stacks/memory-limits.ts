@@ -11,7 +11,7 @@ export interface MemoryLimits {
    */
   readonly smallStacks: number;
   /** The number of nodes or sums that a query keeps between datasets. */
-  readonly heldNodes: number;
+  readonly maxBufferedNodes: number;
   /** The most nodes that a query can work on at once. */
   readonly maxNodes: number;
 }
@@ -24,7 +24,7 @@ export function memoryLimitsOf(workingBytes = DEFAULT_WORKING_BYTES): MemoryLimi
   return {
     tableBytes: workingBytes / 8,
     smallStacks: Math.ceil(maxNodes / 32),
-    heldNodes: Math.ceil(maxNodes / 4),
+    maxBufferedNodes: Math.ceil(maxNodes / 4),
     maxNodes,
   };
 }

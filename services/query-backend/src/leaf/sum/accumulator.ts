@@ -1,5 +1,5 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { ReportSchema, ShownSum } from "@hearth/proto/hearth/query/v1";
+import type { ReportSchema, MatchedSum } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 import type { Reducer } from "./dataset-results.ts";
 import type { Needs, Selection } from "../selection.ts";
@@ -20,7 +20,7 @@ export interface Accumulator {
   /** Takes the pages in place of `add`, so that the result of a dataset can be cached. */
   readonly reducer?: Reducer;
   /** Tells whether the query has exceeded a limit, so that further datasets would be of no use. */
-  hasGivenUp?(): boolean;
+  hasExceededLimit?(): boolean;
   /**
    * Returns the result after the last dataset. Reports with stacks are exempt from `limit`, because
    * they hold each name once and are truncated later.
@@ -28,6 +28,6 @@ export interface Accumulator {
    * @throws {InvalidArgumentError} if the report exceeds `limit`.
    */
   report(limit: ResponseLimit): LeafReport;
-  /** Called after `report` for an estimate. Returns what passed the filters (`Usage.shown`). */
-  shown?(): ShownSum[];
+  /** Called after `report` for an estimate. Returns what passed the filters (`Usage.matched`). */
+  matched?(): MatchedSum[];
 }

@@ -3,15 +3,15 @@ import { Arena } from "@hearth/columns";
 import { withQueriedProfileNames, selectSeries } from "@hearth/labels";
 import { Intervals, type RowColumns, type SamplePage } from "@hearth/profile";
 import type { Pages } from "../fetch/sample-pages.ts";
-import { weighRows } from "../select/weights.ts";
-import type { DatasetResults, ResultSlot } from "./dataset-results.ts";
+import { prorateRows } from "../select/prorate.ts";
+import type { DatasetResults, CacheLookup } from "./dataset-results.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { DatasetStacks } from "../stacks/dataset-stacks.ts";
 import { deletedSpansOf, visibleRows, visibleSeries } from "../select/deleted-series.ts";
 import type { LeafRequest } from "../leaf-request.ts";
 import { selectRows, rowsServedBy } from "../select/select-rows.ts";
 import { type Needs, readsSamples, type Selection } from "../selection.ts";
-import { SubsampleChoice, type Draw } from "../subsample-choice.ts";
+import { SubsampleChoice, type Sampling } from "../subsample-choice.ts";
 import { minuteOf, type SumSelector, UnsuitableRollup } from "../select/select-sums.ts";
 import { isFault } from "../fetch/known-faults.ts";
 
@@ -31,11 +31,11 @@ export interface SelectedRows {
   readonly selection: Selection;
   /** The sums of some minutes, whose single rows are not in `selection`. */
   readonly minutes?: Selection;
-  readonly slot?: ResultSlot | undefined;
+  readonly lookup?: CacheLookup | undefined;
   /** Present for a small dataset whose result is not cached. */
   readonly pages?: Pages<Selection>;
   /** The rows whose duration must be inferred. If there are any, `selection` has no weights yet. */
-  readonly unstated?: Uint32Array;
+  readonly withoutDuration?: Uint32Array;
 }
 
 /** A leaf keeps this for its second pass over a dataset whose rows state no duration. */
@@ -67,9 +67,9 @@ export async function readRows(
   if (needs.ids) await source.findIds(needs.ids.lists, signal);
   if (source.lacksIds && needs.ids?.otherwise === "nothing") return undefined;
   const summed = request.downsampling?.minutes && !source.isRollup && (await sums.ofBlock(source, signal));
-  const minutes = summed ? weighed(summed.sums, plan) : undefined;
+  const minutes = summed ? prorated(summed.sums, plan) : undefined;
   if (minutes && !needs.rows) return { selection: minutes };
-  const needsMore = !summed || summed.cut.size > 0;
+  const needsMore = !summed || summed.partialMinutes.size > 0;
   const all =
     needsMore &&
     (await (source.isRollup ? sums.ofRollup(source, signal) : selectSingleRows(source, plan, signal)));
@@ -79,24 +79,24 @@ export async function readRows(
 
   const known = plan.postponed.get(source.meta);
   let selected = known?.selected ?? needs.chooseRows?.(rows, all.selected) ?? all.selected;
-  if (summed) selected = selected.filter((row) => summed.cut.has(minuteOf(rows.timeMs[row]!)));
-  if (request.weighting && !known) {
-    const unstated = new Intervals(typedRows({ ...all, rows })).rowsWithoutDuration(all.selected);
-    if (unstated.length > 0) return { selection: { ...all, selected }, unstated };
+  if (summed) selected = selected.filter((row) => summed.partialMinutes.has(minuteOf(rows.timeMs[row]!)));
+  if (request.proration && !known) {
+    const withoutDuration = new Intervals(typedRows({ ...all, rows })).rowsWithoutDuration(all.selected);
+    if (withoutDuration.length > 0) return { selection: { ...all, selected }, withoutDuration };
   }
-  const selection = weighed({ ...all, selected }, plan, known?.inferredMs());
+  const selection = prorated({ ...all, selected }, plan, known?.inferredMs());
   return minutes ? { minutes, selection } : chooseSamples(source, selection, plan, signal);
 }
 
-function weighed(
+function prorated(
   selection: Selection,
-  { request: { weighting }, needs }: ReadPlan,
+  { request: { proration }, needs }: ReadPlan,
   inferredMs?: Uint32Array,
 ): Selection {
-  if (!weighting) return selection;
+  if (!proration) return selection;
   const intervals = new Intervals(typedRows({ ...selection, rows: selection.rows! }), inferredMs);
   // A chart of totals weights each row for each step anyway.
-  return { ...selection, intervals, ...(!needs.onlyTotals && weighRows(selection, intervals, weighting)) };
+  return { ...selection, intervals, ...(!needs.onlyTotals && prorateRows(selection, intervals, proration)) };
 }
 
 /** Chooses the subsample to read. The samples of a small dataset are read ahead too. */
@@ -110,13 +110,13 @@ async function chooseSamples(
   if (selection.selected.length === 0) return { selection };
   if (request.downsampling?.maxSamplingInterval) {
     const subsamples = await choiceOf(source, selection, plan, signal);
-    if (readsSamples(needs)) source.draw = subsamples.choose(request.downsampling.maxSamplingInterval);
+    if (readsSamples(needs)) source.sampling = subsamples.choose(request.downsampling.maxSamplingInterval);
     selection = { ...selection, subsamples };
   }
   if (!readsSamples(needs) || !stacks.isSmall(source.size)) return { selection };
-  const slot = await findResult(source, selection, plan, signal);
-  if (slot?.found) return { selection, slot };
-  return { selection, slot, pages: await readPages(source, selection, stacks, signal) };
+  const lookup = await findResult(source, selection, plan, signal);
+  if (lookup?.found) return { selection, lookup };
+  return { selection, lookup, pages: await readPages(source, selection, stacks, signal) };
 }
 
 async function selectSingleRows(
@@ -170,9 +170,9 @@ export async function findResult(
   selection: Selection,
   { needs, results }: ReadPlan,
   signal: AbortSignal,
-): Promise<ResultSlot | undefined> {
+): Promise<CacheLookup | undefined> {
   if (source.lacksIds) return undefined;
-  if (needs.calls || needs.symbols) await source.findNaming(signal);
+  if (needs.calls || needs.symbols) await source.findSymbolization(signal);
   return results?.lookUp(source, selection);
 }
 
@@ -183,30 +183,31 @@ export async function readPages(
   stacks: DatasetStacks,
   signal: AbortSignal,
 ): Promise<Pages<Selection>> {
-  const { draw } = source;
-  const arena = (draw?.subsample && stacks.spareArenas.pop()) ?? new Arena({ keptBytes: SUBSAMPLE_BYTES });
+  const { sampling } = source;
+  const arena =
+    (sampling?.subsample && stacks.spareArenas.pop()) ?? new Arena({ keptBytes: SUBSAMPLE_BYTES });
   const [numbered, subsampled] = await Promise.all([
     stacks.of(source, arena, signal),
-    draw?.subsample &&
-      source.subsampledPage(draw.subsample, { ...selection, rows: selection.rows! }, arena, signal),
+    sampling?.subsample &&
+      source.subsampledPage(sampling.subsample, { ...selection, rows: selection.rows! }, arena, signal),
   ]);
   if (subsampled) return pageIn(arena, { ...selection, ...numbered, ...subsampled }, stacks);
   const numberOf = (numbered.calls ?? numbered.stacks)?.numberOf;
   const count = numberOf?.length ?? source.meta.stacktraceCount;
   const pages = await source.samplePages(selection.selected, count, signal);
-  return selectedPages(pages, { ...selection, ...numbered }, draw);
+  return selectedPages(pages, { ...selection, ...numbered }, sampling);
 }
 
 async function* selectedPages(
   pages: Pages<SamplePage>,
   selection: Selection,
-  draw: Draw | undefined,
+  sampling: Sampling | undefined,
 ): AsyncGenerator<Selection> {
   const numberOf = (selection.calls ?? selection.stacks)?.numberOf;
   for await (const page of pages)
     yield {
       ...selection,
-      ...(draw && numberOf ? downsamplePage(page, draw.samplingInterval, numberOf) : page),
+      ...(sampling && numberOf ? downsamplePage(page, sampling.samplingInterval, numberOf) : page),
     };
 }
 

@@ -29,7 +29,7 @@ export interface Reducer<Value extends object = object> {
   isCached?(result: Value): boolean;
   read(page: Selection): void;
   /** Returns the result of the pages that were read since the last call, as plain data. */
-  take(lastPage: Selection): Value;
+  finish(lastPage: Selection): Value;
   /** Adds the result of `selection`, which has no samples. Returns the number of sums read. */
   add(selection: Selection, result: Value): number;
 }
@@ -44,9 +44,9 @@ interface Result {
 }
 
 /** The place of one dataset's result in the cache, and what was there when we looked. */
-export interface ResultSlot {
+export interface CacheLookup {
   readonly key: string;
-  readonly namingKey: string;
+  readonly symbolizationKey: string;
   readonly level: number;
   readonly checksum: number;
   readonly found: Result | undefined;
@@ -71,12 +71,12 @@ export class DatasetResults {
    * if the dataset is too small for caching its result.
    */
   lookUp(
-    { meta, blockPosition, namingKey, draw, isRollup }: DatasetSource,
+    { meta, blockPosition, symbolizationKey, sampling, isRollup }: DatasetSource,
     { series, rows, selected, weights }: Selection,
-  ): ResultSlot | undefined {
+  ): CacheLookup | undefined {
     if (meta.profileCount < MIN_PROFILES && meta.sampleCount < MIN_SAMPLES) return undefined;
-    const { blocks, weighting } = this.#request;
-    const { startMs, endMs } = weighting ?? this.#request;
+    const { blocks, proration } = this.#request;
+    const { startMs, endMs } = proration ?? this.#request;
     const block = blocks[blockPosition]!;
     // The range cuts the datasets at its edges in a new place with each refresh. The key leaves out
     // that place, so that such a result replaces the previous one instead of piling up.
@@ -84,14 +84,14 @@ export class DatasetResults {
     const key = itemKey(
       block,
       meta,
-      `result/${this.#queryKey}/${crc32(series)}/${cuts}/${namingKey}/${draw?.samplingInterval}/${draw?.subsample?.types[0]?.retained.offset}`,
+      `result/${this.#queryKey}/${crc32(series)}/${cuts}/${symbolizationKey}/${sampling?.samplingInterval}/${sampling?.subsample?.types[0]?.retained.offset}`,
     );
     // Hiding duplicate eBPF profiles can also change the totals of a rollup's summed rows.
     const checksum = crc32(selected, isRollup ? crc32(rows!.total.low) : 0);
     const known = this.#cache.find(key) as Result | undefined;
     return {
       key,
-      namingKey,
+      symbolizationKey,
       level: block.kind.storedLevel,
       checksum,
       found: known?.checksum === checksum ? known : undefined,
@@ -99,13 +99,13 @@ export class DatasetResults {
   }
 
   /** Returns the result that was found, if it is the one for these rows. */
-  resultFor({ found }: ResultSlot, selection: Selection): object | undefined {
+  resultFor({ found }: CacheLookup, selection: Selection): object | undefined {
     const fits =
       found && isEqual(found.rows, selection.selected) && isEqual(found.weights, weightsOf(selection));
     return fits ? found.value : undefined;
   }
 
-  keep({ key, checksum, level }: ResultSlot, selection: Selection, result: object): void {
+  keep({ key, checksum, level }: CacheLookup, selection: Selection, result: object): void {
     if (this.#reducer.isCached?.(result) === false) return;
     const value: Result = {
       rows: selection.selected.slice(),

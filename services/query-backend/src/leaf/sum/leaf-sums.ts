@@ -23,7 +23,7 @@ export class LeafSums {
   readonly #accumulators: readonly Accumulator[];
   readonly #plan: ReadPlan;
   readonly #duplicates: DuplicateFilter;
-  readonly #holdsByService = new Map<string, DurationInferrer>();
+  readonly #inferrersByService = new Map<string, DurationInferrer>();
 
   constructor(accumulators: readonly Accumulator[], sources: readonly DatasetSource[], plan: ReadPlan) {
     this.#accumulators = accumulators;
@@ -37,8 +37,8 @@ export class LeafSums {
 
   /**
    * Adds the dataset at `position` among the leaf's sources. If some rows state no duration, it is
-   * postponed until their holds (the times that they cover) can be inferred, and must be read and
-   * added again after all others.
+   * postponed until their durations can be inferred, and must be read and added again after all
+   * others.
    *
    * @throws the error of a page that cannot be read. The pages before it have then been added.
    */
@@ -54,8 +54,11 @@ export class LeafSums {
       rows && needs.rows && !source.isRollup && !postponed.has(source.meta)
         ? this.#duplicates.newRows(position, index, rows, withDuplicates)
         : withDuplicates;
-    if (read.unstated) {
-      const inferredMs = this.#holdsOf(source.meta).add(typedRows({ index, rows: rows! }), read.unstated);
+    if (read.withoutDuration) {
+      const inferredMs = this.#inferrerOf(source.meta).add(
+        typedRows({ index, rows: rows! }),
+        read.withoutDuration,
+      );
       postponed.set(source.meta, { selected, inferredMs });
       return;
     }
@@ -66,8 +69,9 @@ export class LeafSums {
       for (const accumulator of this.#accumulators) accumulator.add?.(selection);
       return;
     }
-    const slot = "slot" in read ? read.slot : await findResult(source, read.selection, this.#plan, signal);
-    const cached = slot && results!.resultFor(slot, selection);
+    const lookup =
+      "lookup" in read ? read.lookup : await findResult(source, read.selection, this.#plan, signal);
+    const cached = lookup && results!.resultFor(lookup, selection);
     if (cached) {
       this.usage.sampleCount += this.#accumulators[0]!.reducer!.add(selection, cached);
       return;
@@ -76,22 +80,25 @@ export class LeafSums {
     const pages = isReadAhead ? read.pages : await readPages(source, selection, stacks, signal);
     const [result] = await this.#addPages(selection, pages, signal);
     // If the frames could not be named, the result must not be cached as if they had been.
-    if (result && slot?.namingKey === source.namingKey) results!.keep(slot, selection, result);
+    if (result && lookup?.symbolizationKey === source.symbolizationKey)
+      results!.keep(lookup, selection, result);
   }
 
-  #holdsOf({ tenant, service }: DatasetMeta): DurationInferrer {
+  #inferrerOf({ tenant, service }: DatasetMeta): DurationInferrer {
     const key = `${tenant}/${service}`;
-    return this.#holdsByService.get(key) ?? this.#holdsByService.set(key, new DurationInferrer()).get(key)!;
+    return (
+      this.#inferrersByService.get(key) ?? this.#inferrersByService.set(key, new DurationInferrer()).get(key)!
+    );
   }
 
   #count(
-    { blockPosition, isRollup, draw }: DatasetSource,
+    { blockPosition, isRollup, sampling }: DatasetSource,
     { rows, selected, subsamples, weights }: Selection,
     { minutes }: SelectedRows,
   ): void {
     const { usage } = this;
     const whole = this.#plan.request.blocks[blockPosition]!.kind.type === "segment" ? "segments" : "blocks";
-    const kind = isRollup ? "rollups" : (draw?.subsample ?? minutes) ? "subsamples" : whole;
+    const kind = isRollup ? "rollups" : (sampling?.subsample ?? minutes) ? "subsamples" : whole;
     usage.datasets[kind] = (usage.datasets[kind] ?? 0) + 1;
     usage.profileCount += selected.length;
     const isDryRun = !readsSamples(this.#plan.needs);
@@ -101,7 +108,7 @@ export class LeafSums {
       // A dry run only predicts costs. Its total is compared with unweighted sampling intervals.
       const weight = isDryRun ? 1 : (weights?.[row] ?? 1);
       usage.total += weight * (rows!.total.low[row]! + WORD * (rows!.total.high?.[row] ?? 0));
-      usage.samplingInterval = Math.max(usage.samplingInterval, weight * (draw?.samplingInterval ?? 0));
+      usage.samplingInterval = Math.max(usage.samplingInterval, weight * (sampling?.samplingInterval ?? 0));
     }
   }
 
@@ -122,7 +129,7 @@ export class LeafSums {
       for (const accumulator of last ? this.#accumulators : []) {
         accumulator.endDataset?.();
         if (!accumulator.reducer) continue;
-        results.push(accumulator.reducer.take(last!));
+        results.push(accumulator.reducer.finish(last!));
         this.usage.sampleCount += accumulator.reducer.add(selection, results.at(-1)!);
       }
     }

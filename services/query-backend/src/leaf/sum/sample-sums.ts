@@ -2,7 +2,7 @@ import { type ExactColumn, grown } from "@hearth/columns";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import type { SampleFilter } from "../select/sample-filter.ts";
 import type { SamplePredicate } from "../select/select-samples.ts";
-import type { Numbered, Selection } from "../selection.ts";
+import type { IndexedStacks, Selection } from "../selection.ts";
 
 /**
  * A local copy of `WORD` from `@hearth/columns`. Reading the imported binding for every
@@ -23,7 +23,7 @@ export interface SampledDataset {
 }
 
 /** Some sums, and the entry of a table that each belongs to. */
-export interface TakenSums extends ExactColumn {
+export interface NonZeroSums extends ExactColumn {
   readonly numbers: Uint32Array;
 }
 
@@ -53,12 +53,12 @@ export class SampleSums {
     return sums;
   }
 
-  /** Passes these sums on to a later query. Call it after {@link take}, and stop using them. */
+  /** Passes these sums on to a later query. Call it after {@link drain}, and stop using them. */
   release(): void {
     if (this.#count === 0 && !this.high) spare = new WeakRef(this);
   }
 
-  /** Makes room for a table with `count` entries, until the next {@link take}. */
+  /** Makes room for a table with `count` entries, until the next {@link drain}. */
   reserve(count: number): void {
     const isEmpty = this.#count === 0;
     this.#count = Math.max(this.#count, count);
@@ -71,7 +71,11 @@ export class SampleSums {
   }
 
   /** Adds the samples of a page that pass the filter. */
-  addPage(page: Selection, { table, numberOf, isAsStored }: Numbered<unknown>, filter: SampleFilter): void {
+  addPage(
+    page: Selection,
+    { table, numberOf, isAsStored }: IndexedStacks<unknown>,
+    filter: SampleFilter,
+  ): void {
     const rows = page.rows!;
     const dataset = {
       rows,
@@ -94,18 +98,22 @@ export class SampleSums {
    *
    * @param kept - has a 0 for each sum that is left out.
    */
-  addTaken({ numbers, low, high }: TakenSums, kept?: Uint8Array): number {
+  addSums({ numbers, low, high }: NonZeroSums, kept?: Uint8Array): number {
     for (let i = 0; i < numbers.length; i++)
       if (!kept || kept[i] !== 0) this.#add(numbers[i]!, low[i]!, high ? high[i]! : 0);
     return numbers.length;
   }
 
   /** Returns the sums that are not 0, and starts again from zero. */
-  take(): TakenSums {
+  drain(): NonZeroSums {
     if (this.#isDense) this.#findTouched();
     const numbers = this.#touched.slice(0, this.#touchedCount);
     this.#touchedCount = this.#count = 0;
-    return { numbers, low: takeValues(this.low, numbers), high: this.high && takeValues(this.high, numbers) };
+    return {
+      numbers,
+      low: drainValues(this.low, numbers),
+      high: this.high && drainValues(this.high, numbers),
+    };
   }
 
   /**
@@ -161,11 +169,11 @@ export class SampleSums {
   }
 }
 
-function takeValues(values: Float64Array, numbers: Uint32Array): Float64Array {
-  const taken = new Float64Array(numbers.length);
+function drainValues(values: Float64Array, numbers: Uint32Array): Float64Array {
+  const drained = new Float64Array(numbers.length);
   for (let i = 0; i < numbers.length; i++) {
-    taken[i] = values[numbers[i]!]!;
+    drained[i] = values[numbers[i]!]!;
     values[numbers[i]!] = 0;
   }
-  return taken;
+  return drained;
 }

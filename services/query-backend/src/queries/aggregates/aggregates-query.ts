@@ -9,10 +9,10 @@ import {
   type AggregatesQuery,
   type AggregatesReport,
   AggregatesReportSchema,
-  type Weighting,
+  type Proration,
 } from "@hearth/proto/hearth/query/v1";
 import { pickSymbols } from "@hearth/symbols";
-import { CountedTime, weighSamples } from "../../leaf/select/weights.ts";
+import { ProratedInterval, prorateSamples } from "../../leaf/select/prorate.ts";
 import { GroupSums, type StackPage, stackPageOf } from "../../leaf/sum/group-sums.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Needs, Selection } from "../../leaf/selection.ts";
@@ -27,15 +27,15 @@ import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 export function aggregatesAccumulator(
   query: AggregatesQuery,
   { tables, symbols }: LeafTables,
-  weighting?: Weighting,
+  proration?: Proration,
 ): Accumulator {
   const filter = new SampleFilter(query.selector, tables);
-  const sums = new Aggregator(query, symbols, filter, weighting);
+  const sums = new Aggregator(query, symbols, filter, proration);
   return {
     needs: { ...filter.needs, rows: true, symbols: true, chooseRows: query.sample && sampler(query.sample) },
     add: (selection) => sums.add(selection),
     endDataset: () => sums.endDataset(),
-    shown: () => filter.shown(),
+    matched: () => filter.matched(),
     report: () => ({ case: "aggregates", value: sums.report() }),
   };
 }
@@ -46,8 +46,8 @@ function sampler(sample: ProfileSample): Needs["chooseRows"] {
 }
 
 /** Keeps the rows whose middle is in the range, and those that fill most of a short range. */
-function mostlyWithin(intervals: Intervals, selected: Uint32Array, range: Weighting): Uint32Array {
-  const counted = new CountedTime(intervals, range);
+function mostlyWithin(intervals: Intervals, selected: Uint32Array, range: Proration): Uint32Array {
+  const counted = new ProratedInterval(intervals, range);
   return selected.filter((row) => {
     const { startMs, endMs } = counted.at(row);
     const middleMs = (intervals.startMs + intervals.endMs) / 2;
@@ -73,7 +73,7 @@ class Aggregator {
   readonly #stepMs: number;
   readonly #symbols: SharedSymbols;
   readonly #filter: SampleFilter;
-  readonly #weighting: Weighting | undefined;
+  readonly #proration: Proration | undefined;
   readonly #optionalValues: ReadonlyMap<string, Set<string>>;
   readonly #keys = new LabelSetKeys();
   readonly #instanceGroups = new InstanceGrouper();
@@ -93,9 +93,9 @@ class Aggregator {
     query: AggregatesQuery,
     symbols: SharedSymbols,
     filter: SampleFilter,
-    weighting: Weighting | undefined,
+    proration: Proration | undefined,
   ) {
-    this.#weighting = weighting;
+    this.#proration = proration;
     this.#filter = filter;
     this.#query = query;
     this.#stepMs = Number(query.stepMs);
@@ -107,11 +107,11 @@ class Aggregator {
   add(selection: Selection): number {
     const page = stackPageOf(selection, this.#filter);
     if (!page) return 0;
-    const [weighting, selected] = [this.#weighting, this.#filter.rows(selection)];
-    if (!weighting) return this.#addRows(selection.index, page, selected);
+    const [proration, selected] = [this.#proration, this.#filter.rows(selection)];
+    if (!proration) return this.#addRows(selection.index, page, selected);
     if (!this.#query.sample)
-      this.#addWeighted({ ...page, samples: weighSamples(selection).samples! }, selected);
-    return this.#addRows(selection.index, page, mostlyWithin(selection.intervals!, selected, weighting));
+      this.#addWeighted({ ...page, samples: prorateSamples(selection).samples! }, selected);
+    return this.#addRows(selection.index, page, mostlyWithin(selection.intervals!, selected, proration));
   }
 
   /** Of a dataset's own table, only the stack traces that have a sum are kept. */
@@ -178,7 +178,7 @@ class Aggregator {
 
   #bucketOf(timeMs: number): number {
     const stepMs = this.#stepMs;
-    return stepMs === 0 ? 0 : Math.floor(Math.max(timeMs, this.#weighting?.startMs ?? 0) / stepMs) * stepMs;
+    return stepMs === 0 ? 0 : Math.floor(Math.max(timeMs, this.#proration?.startMs ?? 0) / stepMs) * stepMs;
   }
 
   /**
@@ -245,8 +245,8 @@ class Aggregator {
       firstSample[number + 1] = start + sums.count;
     }
     // The weighted aggregate is always the first, and repeats the others.
-    const isWeighted = this.#weighting && !this.#query.sample;
-    this.#filter.countPassed(isWeighted ? { low: total.low.subarray(0, 1), high: total.high } : total);
+    const isWeighted = this.#proration && !this.#query.sample;
+    this.#filter.countMatched(isWeighted ? { low: total.low.subarray(0, 1), high: total.high } : total);
     const profileCounts = new Uint32Array(aggregates.length);
     for (const [set, aggregate] of this.#aggregateOfSet.entries())
       profileCounts[aggregate]! += this.#profiles.profilesIn(set);

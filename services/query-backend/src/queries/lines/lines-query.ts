@@ -1,9 +1,9 @@
 import { create } from "@bufbuild/protobuf";
 import { addLineSums, type LineSums, LineTreeBuilder, sumLines } from "@hearth/analysis";
 import { LabelSetTable } from "@hearth/labels/sets";
-import { type LinesQuery, ShownSumSchema } from "@hearth/proto/hearth/query/v1";
+import { type LinesQuery, MatchedSumSchema } from "@hearth/proto/hearth/query/v1";
 import { pickSymbols } from "@hearth/symbols";
-import { weighSamples } from "../../leaf/select/weights.ts";
+import { prorateSamples } from "../../leaf/select/prorate.ts";
 import { GroupSums, type StackPage, stackPageOf } from "../../leaf/sum/group-sums.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
@@ -34,7 +34,7 @@ export function linesAccumulator(query: LinesQuery, { tables, symbols }: LeafTab
   return {
     needs: { ...filter.needs, rows: true, symbols: true },
     add(selection) {
-      const page = stackPageOf(weighSamples(selection), filter);
+      const page = stackPageOf(prorateSamples(selection), filter);
       if (!page) return 0;
       const sums = parts.get(page.table) ?? parts.set(page.table, new GroupSums()).get(page.table)!;
       const groupOf = groups.numberer(selection.index, query.groupBy);
@@ -45,10 +45,10 @@ export function linesAccumulator(query: LinesQuery, { tables, symbols }: LeafTab
     },
     endDataset() {
       for (const [table, sums] of parts)
-        if (table !== symbols || sums.count > tables.limits.heldNodes) reduce(table, sums);
+        if (table !== symbols || sums.count > tables.limits.maxBufferedNodes) reduce(table, sums);
     },
-    shown: () =>
-      [...results.values()].map(({ functionTotal }) => create(ShownSumSchema, { total: functionTotal })),
+    matched: () =>
+      [...results.values()].map(({ functionTotal }) => create(MatchedSumSchema, { total: functionTotal })),
     report(limit) {
       for (const [table, sums] of parts) reduce(table, sums);
       const report = [...results.values()];

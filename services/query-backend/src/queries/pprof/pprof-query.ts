@@ -4,13 +4,13 @@ import type { PprofQuery } from "@hearth/proto/hearth/query/v1";
 import { pickSymbols, PrefixTree, type Symbols, SymbolsBuilder } from "@hearth/symbols";
 import type { Reducer } from "../../leaf/sum/dataset-results.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
-import { SampleSums, type TakenSums } from "../../leaf/sum/sample-sums.ts";
+import { SampleSums, type NonZeroSums } from "../../leaf/sum/sample-sums.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import { binariesOnly, lastLocations, type Shorten, withinTree } from "./shorten-stacks.ts";
 import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
 /** Sums by stack trace. A stack trace may occur several times. */
-interface StackSums extends TakenSums {
+interface StackSums extends NonZeroSums {
   readonly symbols: Symbols;
 }
 
@@ -29,30 +29,30 @@ export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }:
   const addToResult = ({ symbols, numbers, ...values }: StackSums): number => {
     const numberOf = result.merge(symbols, numbers);
     ofResult.reserve(result.stacktraceCount);
-    return ofResult.addTaken({ ...values, numbers: numbers.map((number) => numberOf[number]!) });
+    return ofResult.addSums({ ...values, numbers: numbers.map((number) => numberOf[number]!) });
   };
-  const reducer: Reducer<TakenSums | StackSums> = {
+  const reducer: Reducer<NonZeroSums | StackSums> = {
     identity: [shared.id, filter.selector],
     // With a table of its own, a result would hold all the symbols of its dataset.
     isCached: (sums) => !("symbols" in sums),
     read: (page) => ofDataset.addPage(page, page.stacks!, filter),
-    take: ({ stacks }) => ({
-      ...ofDataset.take(),
+    finish: ({ stacks }) => ({
+      ...ofDataset.drain(),
       ...(!stacks!.isShared && { symbols: stacks!.table.view() }),
     }),
     add(_, sums) {
       hasDatasets = true;
-      filter.countPassed(sums);
+      filter.countMatched(sums);
       if ("symbols" in sums) return addToResult(shortened(sums));
       ofShared.reserve(shared.count);
-      return ofShared.addTaken(sums);
+      return ofShared.addSums(sums);
     },
   };
   const total = (): StackSums => {
-    const small = shortened({ ...ofShared.take(), symbols: shared.view() });
+    const small = shortened({ ...ofShared.drain(), symbols: shared.view() });
     if (result.stacktraceCount === 1 && !shorten) return small;
     addToResult(small);
-    return { ...ofResult.take(), symbols: result.view() };
+    return { ...ofResult.drain(), symbols: result.view() };
   };
   return {
     needs: { ...filter.needs, rows: true, symbols: true },
@@ -61,8 +61,8 @@ export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }:
       hasDatasets = true;
       return 0;
     },
-    hasGivenUp: () => result.stacktraceCount > maxStacks,
-    shown: () => filter.shown(),
+    hasExceededLimit: () => result.stacktraceCount > maxStacks,
+    matched: () => filter.matched(),
     report() {
       if (!hasDatasets) return { case: "pprof", value: {} };
       const columns = result.stacktraceCount > maxStacks ? undefined : columnsOf(total());

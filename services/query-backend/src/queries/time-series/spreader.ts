@@ -6,9 +6,9 @@
 import { grown } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { ProfileCounter, profilesInRow, type RowColumns } from "@hearth/profile";
-import type { TimeSeriesQuery, Weighting } from "@hearth/proto/hearth/query/v1";
+import type { TimeSeriesQuery, Proration } from "@hearth/proto/hearth/query/v1";
 import { scaledLimit } from "@hearth/runtime";
-import { CountedTime } from "../../leaf/select/weights.ts";
+import { ProratedInterval } from "../../leaf/select/prorate.ts";
 import { type ObservedDataset, rowValue } from "./observations.ts";
 import type { Points } from "./points.ts";
 import { Presence } from "./presence.ts";
@@ -20,7 +20,7 @@ const MAX_POINTS = scaledLimit(2 ** 23);
 export class Spreader {
   readonly presence: Presence = new Presence();
   readonly #query: TimeSeriesQuery;
-  readonly #weighting: Weighting;
+  readonly #proration: Proration;
   readonly #points: Points;
   /** The end of bucket 0, which the origin is either at or one millisecond before. */
   readonly #firstEndMs: number;
@@ -31,16 +31,16 @@ export class Spreader {
   readonly #latest = { point: 0, group: -1, startMs: NaN, endMs: NaN };
   #nextPoints = new Uint32Array(0);
 
-  constructor(query: TimeSeriesQuery, weighting: Weighting, points: Points) {
+  constructor(query: TimeSeriesQuery, proration: Proration, points: Points) {
     this.#query = query;
-    this.#weighting = weighting;
+    this.#proration = proration;
     this.#points = points;
-    this.#firstEndMs = points.steps.originMs + (weighting.includesEnd ? 0 : 1);
+    this.#firstEndMs = points.steps.originMs + (proration.includesEnd ? 0 : 1);
   }
 
   /** Returns the rows whose own time is reported. Only those can be exemplars. */
   rowsWithin({ timeMs }: RowColumns, selected: Uint32Array): Uint32Array {
-    const { startMs, endMs, includesEnd } = this.#weighting;
+    const { startMs, endMs, includesEnd } = this.#proration;
     const shiftMs = includesEnd ? 1 : 0;
     return selected.filter((row) => timeMs[row]! >= startMs + shiftMs && timeMs[row]! < endMs + shiftMs);
   }
@@ -55,7 +55,7 @@ export class Spreader {
     const { rows, intervals } = dataset;
     const { selector, sumsOnly } = this.#query;
     const [points, latest] = [this.#points, this.#latest];
-    const counted = new CountedTime(intervals!, this.#weighting);
+    const counted = new ProratedInterval(intervals!, this.#proration);
     const { isGauge } = intervals!.at(selected[0]!);
     if (isGauge && sumsOnly) this.presence.add(dataset, selected, groupOf);
     const profiles = isGauge && !sumsOnly && new ProfileCounter();
@@ -100,7 +100,7 @@ export class Spreader {
     const { stepMs } = this.#points.steps;
     const latest = this.#latest;
     latest.group = group;
-    latest.point = this.#points.atTime(group, this.#weighting.includesEnd ? timeMs + 1 : timeMs);
+    latest.point = this.#points.atTime(group, this.#proration.includesEnd ? timeMs + 1 : timeMs);
     // With an origin near 2^53, rounding could otherwise keep the caller's loop from advancing.
     latest.endMs = Math.max(timeMs + 1, this.#firstEndMs + this.#points.bucketOf(latest.point) * stepMs);
     latest.startMs = latest.endMs - stepMs;

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { SampleSelectorSchema, type TimeSeriesQuery, type Weighting } from "@hearth/proto/hearth/query/v1";
+import { SampleSelectorSchema, type TimeSeriesQuery, type Proration } from "@hearth/proto/hearth/query/v1";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
@@ -10,9 +10,9 @@ import { encodeTimeSeries } from "./encode-time-series.ts";
 export function timeSeriesAccumulator(
   query: TimeSeriesQuery,
   tables: SharedTables,
-  weighting?: Weighting,
+  proration?: Proration,
 ): Accumulator {
-  const sum = new TimeSeriesSum(query, weighting);
+  const sum = new TimeSeriesSum(query, proration);
   const { callSite, frameFilter } = query;
   const selector = query.selector ?? create(SampleSelectorSchema, { callSite, frameFilter });
   const filter = new SampleFilter(selector, tables);
@@ -25,7 +25,7 @@ export function timeSeriesAccumulator(
       onlyTotals: !filter.dropsSamples && !readsSpans && !hasFunctions,
       samples: filter.dropsSamples || readsSpans,
       calls: filter.needs.calls || hasFunctions,
-      onlyMarks: hasFunctions,
+      onlyMatchesStacks: hasFunctions,
     },
     ...((filter.dropsSamples || hasFunctions) && !readsSpans && { reducer }),
     add(selection) {
@@ -39,7 +39,7 @@ export function timeSeriesAccumulator(
       );
       return 0;
     },
-    shown: () => reducer.shown.report(),
+    matched: () => reducer.matched.report(),
     report: (limit) => ({ case: "timeSeries", value: encodeTimeSeries(sum.report(), limit) }),
   };
 }

@@ -1,6 +1,6 @@
 import { LabelSetTable, largestSeries } from "@hearth/labels/sets";
 import { ProfileCounter } from "@hearth/profile";
-import type { TimeSeriesQuery, Weighting } from "@hearth/proto/hearth/query/v1";
+import type { TimeSeriesQuery, Proration } from "@hearth/proto/hearth/query/v1";
 import { PairInterner } from "@hearth/symbols";
 import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
 import { Points } from "./points.ts";
@@ -28,10 +28,10 @@ export class TimeSeriesSum {
   /** The point that each set (rows with one profile ID) in `#profiles` belongs to. */
   readonly #pointOfSet: number[] = [];
 
-  constructor(query: TimeSeriesQuery, weighting?: Weighting) {
+  constructor(query: TimeSeriesQuery, proration?: Proration) {
     this.#query = query;
     this.#points = new Points(query);
-    this.#spreader = weighting && new Spreader(query, weighting, this.#points);
+    this.#spreader = proration && new Spreader(query, proration, this.#points);
     if (query.exemplars)
       this.#candidates = new Observations(query.spanExemplars ? "span" : "profile", query.groupBy);
   }

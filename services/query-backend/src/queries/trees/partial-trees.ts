@@ -2,10 +2,10 @@ import { type ExactColumn, ExactSums } from "@hearth/columns";
 import { type Symbols, withAncestors } from "@hearth/symbols";
 import { GrowableSums } from "@hearth/tree";
 import { CallTable, type CallTree, NO_ID } from "../../leaf/call-table.ts";
-import { weighSamples } from "../../leaf/select/weights.ts";
+import { prorateSamples } from "../../leaf/select/prorate.ts";
 import type { Reducer } from "../../leaf/sum/dataset-results.ts";
 import type { SampleFilter } from "../../leaf/select/sample-filter.ts";
-import { SampleSums, type TakenSums } from "../../leaf/sum/sample-sums.ts";
+import { SampleSums, type NonZeroSums } from "../../leaf/sum/sample-sums.ts";
 import type { Selection } from "../../leaf/selection.ts";
 import { Subtrees } from "../../leaf/stacks/subtrees.ts";
 
@@ -17,16 +17,16 @@ export interface PartialTree extends CallTree {
 export interface PartialTreesOptions {
   readonly filter: SampleFilter;
   readonly shared: CallTable;
-  /** Whether each partial tree has only one service. Otherwise, `take` gets an empty name. */
+  /** Whether each partial tree has only one service. Otherwise, `onTree` gets an empty name. */
   readonly byService: boolean;
   /** How many sums of small datasets may wait to become partial trees. */
   readonly maxWaiting: number;
   /**
-   * The trees of large datasets are merged up to this many nodes before they go to `take`. That
-   * pays if `take` costs more per node than merging does. With 0, each goes there by itself.
+   * The trees of large datasets are merged up to this many nodes before they go to `onTree`. That
+   * pays if `onTree` costs more per node than merging does. With 0, each goes there by itself.
    */
   readonly mergedNodes: number;
-  readonly take: (partial: PartialTree, service: string) => void;
+  readonly onTree: (partial: PartialTree, service: string) => void;
 }
 
 /**
@@ -35,12 +35,12 @@ export interface PartialTreesOptions {
  * numbers in the thread's shared table, which costs far less than matching their names. A large one
  * gets a tree of its own.
  */
-export class PartialTrees implements Reducer<TakenSums | PartialTree> {
+export class PartialTrees implements Reducer<NonZeroSums | PartialTree> {
   readonly identity: unknown;
   readonly #options: PartialTreesOptions;
   readonly #sums = SampleSums.reused();
   readonly #subtrees = new Subtrees();
-  readonly #waiting = new Map<string, TakenSums[]>();
+  readonly #waiting = new Map<string, NonZeroSums[]>();
   #waitingCount = 0;
   #merged: { readonly service: string; readonly table: CallTable; readonly self: GrowableSums } | undefined;
 
@@ -50,18 +50,18 @@ export class PartialTrees implements Reducer<TakenSums | PartialTree> {
   }
 
   read(page: Selection): void {
-    this.#sums.addPage(weighSamples(page), page.calls ?? page.stacks!, this.#options.filter);
+    this.#sums.addPage(prorateSamples(page), page.calls ?? page.stacks!, this.#options.filter);
   }
 
-  take({ calls, stacks }: Pick<Selection, "calls" | "stacks">): TakenSums | PartialTree {
-    const sums = this.#sums.take();
+  finish({ calls, stacks }: Pick<Selection, "calls" | "stacks">): NonZeroSums | PartialTree {
+    const sums = this.#sums.drain();
     if (!calls) return treeOfStacks(stacks!.table.view(), sums);
     return calls.isShared ? sums : this.#treeOf(calls.table.view(), sums);
   }
 
-  add(dataset: Pick<Selection, "service">, result: TakenSums | PartialTree): number {
+  add(dataset: Pick<Selection, "service">, result: NonZeroSums | PartialTree): number {
     const { maxWaiting, filter } = this.#options;
-    filter.countPassed("frames" in result ? result.self : result);
+    filter.countMatched("frames" in result ? result.self : result);
     const service = this.#serviceOf(dataset);
     if ("frames" in result) {
       this.#addLarge(result, service);
@@ -81,15 +81,15 @@ export class PartialTrees implements Reducer<TakenSums | PartialTree> {
     this.#sums.release();
   }
 
-  /** Returns the tree of a service's waiting small datasets, instead of handing it to `take`. */
-  takeSmall(service: string): PartialTree | undefined {
+  /** Returns the tree of a service's waiting small datasets, instead of handing it to `onTree`. */
+  drainSmall(service: string): PartialTree | undefined {
     const { shared } = this.#options;
     const all = this.#waiting.get(service);
     if (!all) return undefined;
     this.#waiting.delete(service);
     this.#sums.reserve(shared.count);
-    for (const sums of all) this.#sums.addTaken(sums);
-    return this.#treeOf(shared.view(), this.#sums.take());
+    for (const sums of all) this.#sums.addSums(sums);
+    return this.#treeOf(shared.view(), this.#sums.drain());
   }
 
   #serviceOf({ service }: Pick<Selection, "service">): string {
@@ -97,9 +97,9 @@ export class PartialTrees implements Reducer<TakenSums | PartialTree> {
   }
 
   #addLarge(partial: PartialTree, service: string): void {
-    const { mergedNodes, take } = this.#options;
+    const { mergedNodes, onTree } = this.#options;
     const { length } = partial.parent;
-    if (2 * length > mergedNodes) return take(partial, service);
+    if (2 * length > mergedNodes) return onTree(partial, service);
     if (this.#merged?.service !== service || this.#merged.table.count + length > mergedNodes)
       this.#flushMerged();
     this.#merged ??= { service, table: new CallTable(NO_ID, length), self: new GrowableSums() };
@@ -115,22 +115,22 @@ export class PartialTrees implements Reducer<TakenSums | PartialTree> {
     if (!this.#merged) return;
     const { service, table, self } = this.#merged;
     this.#merged = undefined;
-    this.#options.take({ ...table.view(), self: self.view(table.count) }, service);
+    this.#options.onTree({ ...table.view(), self: self.view(table.count) }, service);
   }
 
   #flushSmall(): void {
-    for (const service of this.#waiting.keys()) this.#options.take(this.takeSmall(service)!, service);
+    for (const service of this.#waiting.keys()) this.#options.onTree(this.drainSmall(service)!, service);
     this.#waitingCount = 0;
   }
 
-  #treeOf(whole: CallTree, sums: TakenSums): PartialTree {
+  #treeOf(whole: CallTree, sums: NonZeroSums): PartialTree {
     const { nodeOf, ...tree } = this.#subtrees.of(whole, sums.numbers);
     return { ...tree, self: sumsByNode(sums, nodeOf, tree.parent.length) };
   }
 }
 
 /** Builds the call tree of only those stack traces that have a sum. */
-function treeOfStacks(symbols: Symbols, sums: TakenSums): PartialTree {
+function treeOfStacks(symbols: Symbols, sums: NonZeroSums): PartialTree {
   const { parent } = symbols.stacktraces;
   const table = new CallTable(NO_ID, Math.min(parent.length, 8 * sums.numbers.length + 1));
   const ofStack = table.merge(symbols, withAncestors(parent, sums.numbers));

@@ -25,13 +25,18 @@ const MAX_DRAWN_NODES = 2 ** 18;
  * what was left out. See `TreeQuery` in `query.proto`.
  */
 export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables): Accumulator {
-  const { view, reportNodes, pins, byService } = query;
+  const { view, reportNodes, candidates, byService } = query;
   const maxNodes = Math.max(0, Number(query.maxNodes));
   const { limits } = tables;
-  const heldNodes = Math.max(limits.heldNodes, 2 * maxNodes);
-  const sketch = new SketchBuilder({ maxNodes, reportNodes: reportNodes || heldNodes, heldNodes, pins });
+  const maxBufferedNodes = Math.max(limits.maxBufferedNodes, 2 * maxNodes);
+  const sketch = new SketchBuilder({
+    maxNodes,
+    reportNodes: reportNodes || maxBufferedNodes,
+    maxBufferedNodes,
+    candidates,
+  });
   const totals = query.totals && new ServiceSums(query.totals);
-  const take = (partial: PartialTree, service: string): void => {
+  const onTree = (partial: PartialTree, service: string): void => {
     let known: PartialFunctionTree | undefined;
     const functions = (): PartialFunctionTree => {
       if (known) return known;
@@ -39,7 +44,7 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
       return (known = { ...tree, self: sumsByNode(partial.self, tree.nodeOf, tree.parent.length) });
     };
     totals?.add({ ...functions(), self: roughValues(functions().self) }, service);
-    for (const tree of viewsOf(query, { partial, service, functions }, heldNodes)) sketch.add(tree);
+    for (const tree of viewsOf(query, { partial, service, functions }, maxBufferedNodes)) sketch.add(tree);
     if (maxNodes === 0 && sketch.nodeCount > limits.maxNodes) throw tooManyNodes(limits.maxNodes);
   };
   const filter = new SampleFilter(query.selector, tables);
@@ -47,9 +52,9 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
     filter,
     shared: calls,
     byService,
-    maxWaiting: 4 * limits.heldNodes,
+    maxWaiting: 4 * limits.maxBufferedNodes,
     mergedNodes: totals ? limits.maxNodes / 2 : 0,
-    take,
+    onTree,
   });
   return {
     needs: {
@@ -58,11 +63,11 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
       buildsOwnCalls: !filter.needs.calls,
     },
     reducer: partials,
-    shown: () => filter.shown(),
+    matched: () => filter.matched(),
     report(limit) {
-      const last = view === TreeView.NAMES && !totals && !byService ? partials.takeSmall("") : undefined;
+      const last = view === TreeView.NAMES && !totals && !byService ? partials.drainSmall("") : undefined;
       const whole = last && sketch.asSketch(nameView(last));
-      if (last && !whole) take(last, "");
+      if (last && !whole) onTree(last, "");
       partials.flush();
       const { tree, bounds } = whole ?? sketch.build();
       if (query.flameGraph && !bounds && tree.parent.length <= MAX_DRAWN_NODES) {

@@ -9,7 +9,7 @@ import { profilesInRow } from "@hearth/profile";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
 import type { UsageQuery } from "@hearth/proto/hearth/query/v1";
-import type { CountedTime } from "../../leaf/select/weights.ts";
+import type { ProratedInterval } from "../../leaf/select/prorate.ts";
 import { checkGroupCount, mainLabels, MAX_SUBGROUPS } from "../time-series/group-series.ts";
 import { type ObservedDataset, valueAt } from "../time-series/observations.ts";
 
@@ -19,8 +19,8 @@ interface Group extends Tally {
   readonly counts: number[];
   endMs: number;
   wholeCount: number;
-  /** The sum of the times that the profiles cover (their holds). */
-  heldMs: number;
+  /** The sum of the profiles' durations. */
+  durationSumMs: number;
 }
 
 /** Measures totals from sums by minute. These store their counts and durations, so we keep none. */
@@ -34,7 +34,7 @@ export class MinuteUsage {
     this.#query = query;
   }
 
-  add({ index, rows }: ObservedDataset, selected: Uint32Array, counted: CountedTime): void {
+  add({ index, rows }: ObservedDataset, selected: Uint32Array, counted: ProratedInterval): void {
     const labelsOf = this.#labelSets.numberer(index, this.#query.groupBy);
     const mainOf = this.#labelSets.numberer(index, mainLabels(this.#query.groupBy));
     const groups: Group[] = [];
@@ -52,15 +52,15 @@ export class MinuteUsage {
       group.lastMs = Math.max(group.lastMs, rows.timeMs[row]!);
       group.endMs = Math.max(group.endMs, endMs);
       group.wholeCount += profilesInRow(rows, row);
-      group.heldMs += profilesInRow(rows, row) * counted.intervals.effectiveDurationMs;
+      group.durationSumMs += profilesInRow(rows, row) * counted.intervals.effectiveDurationMs;
     }
   }
 
   report(): LabeledUsage[] {
-    return Array.from(this.#groups, ([number, { grid: _grid, heldMs, ...usage }]) => ({
+    return Array.from(this.#groups, ([number, { grid: _grid, durationSumMs, ...usage }]) => ({
       ...usage,
       labels: Object.fromEntries(this.#labelSets.labelsOf(number).map(({ name, value }) => [name, value])),
-      intervalMs: Math.round(heldMs / usage.wholeCount) || DEFAULT_INTERVAL_MS,
+      intervalMs: Math.round(durationSumMs / usage.wholeCount) || DEFAULT_INTERVAL_MS,
     }));
   }
 
@@ -76,7 +76,7 @@ export class MinuteUsage {
       grid: this.#query,
       sums: zeros,
       counts: [...zeros],
-      heldMs: 0,
+      durationSumMs: 0,
       endMs: -Infinity,
       wholeCount: 0,
     };

@@ -13,13 +13,13 @@ interface Group {
   /** The longest duration of a profile in `runs`. */
   intervalMs: number;
   /** The times of the single profiles that state no duration. */
-  readonly unstatedMs: Set<number>;
+  readonly bareTimestampsMs: Set<number>;
   /** For each resolution of downsampled data, maps a bucket's start to its recorded time. */
   readonly buckets: Map<number, Map<number, number>>;
 }
 
 /** A profile that states no duration lasts until the next one, within the limits of usual SDKs. */
-const UNSTATED_MS = { min: 15_000, max: 60_000 };
+const ASSUMED_DURATION_MS = { min: 15_000, max: 60_000 };
 /** This limits the size of a report, however often its programs were idle. */
 const MAX_GAPS = 10_000;
 /** The pauses between profiles add up, so a sum that is filled this far counts as having no gap. */
@@ -44,7 +44,7 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
             total: 0,
             runs: [],
             intervalMs: 0,
-            unstatedMs: new Set(),
+            bareTimestampsMs: new Set(),
             buckets: new Map(),
           });
         const group = groups.get(number)!;
@@ -54,13 +54,13 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
         if (isRollup || !resolutionMs) group.intervalMs = Math.max(group.intervalMs, durationMs);
         if (isRollup) addSum(group, rows, row);
         else if (!resolutionMs && durationMs > 0) addRun(group, timeMs, timeMs + Math.ceil(durationMs));
-        else if (!resolutionMs) group.unstatedMs.add(timeMs);
+        else if (!resolutionMs) group.bareTimestampsMs.add(timeMs);
         // Sample labels split a sum into several rows, of which only the first may count.
         else if (sums.add(rows, row, number) === sumCount) {
           sumCount++;
           const buckets = group.buckets.get(resolutionMs) ?? new Map<number, number>();
           const startMs = timeMs - (timeMs % resolutionMs);
-          const ownMs = (durationMs || UNSTATED_MS.max) * (rows.summed?.setProfiles[row] ?? 1);
+          const ownMs = (durationMs || ASSUMED_DURATION_MS.max) * (rows.summed?.setProfiles[row] ?? 1);
           group.buckets.set(resolutionMs, buckets.set(startMs, (buckets.get(startMs) ?? 0) + ownMs));
         }
       }
@@ -92,7 +92,7 @@ function addRun({ runs }: Group, startMs: number, endMs: number): void {
  * the right amount of another source's profiles fills it.
  */
 function addSum(group: Group, rows: RowColumns, row: number): void {
-  const durationMs = meanDurationMs(rows, row) || UNSTATED_MS.max;
+  const durationMs = meanDurationMs(rows, row) || ASSUMED_DURATION_MS.max;
   const startMs = rows.firstTimeMs![row]!;
   const endMs = rows.timeMs[row]! + durationMs;
   const filledMs = durationMs * rows.summed!.setProfiles[row]!;
@@ -102,12 +102,12 @@ function addSum(group: Group, rows: RowColumns, row: number): void {
 }
 
 function runsOf(group: Group): Run[] {
-  const timesMs = new Float64Array(group.unstatedMs).sort();
-  let unstatedMs = UNSTATED_MS.min;
+  const timesMs = new Float64Array(group.bareTimestampsMs).sort();
+  let lengthMs = ASSUMED_DURATION_MS.min;
   const runs = Array.from(timesMs, (startMs, i) => {
     const untilNextMs = (timesMs[i + 1] ?? Infinity) - startMs;
-    if (untilNextMs <= UNSTATED_MS.max + PAUSE_MS) unstatedMs = untilNextMs;
-    return { startMs, endMs: startMs + unstatedMs, share: 1 };
+    if (untilNextMs <= ASSUMED_DURATION_MS.max + PAUSE_MS) lengthMs = untilNextMs;
+    return { startMs, endMs: startMs + lengthMs, share: 1 };
   });
   for (const [resolutionMs, filled] of group.buckets) {
     for (const [startMs, filledMs] of filled) {

@@ -13,9 +13,9 @@ import { checkLabelListSize, labelListEntrySize, type Labels, withQueriedProfile
 import { LabelSetTable } from "@hearth/labels/sets";
 import { Intervals, ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
-import type { UsageQuery, UsageReportSchema, Weighting } from "@hearth/proto/hearth/query/v1";
+import type { UsageQuery, UsageReportSchema, Proration } from "@hearth/proto/hearth/query/v1";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
-import { CountedTime } from "../../leaf/select/weights.ts";
+import { ProratedInterval } from "../../leaf/select/prorate.ts";
 import { groupSeries, checkGroupCount } from "../time-series/group-series.ts";
 import { type ObservedDataset, rowValue } from "../time-series/observations.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
@@ -29,10 +29,10 @@ import { encodeUsage } from "./encode-usage.ts";
 export function usageAccumulator(
   query: UsageQuery,
   tables: SharedTables,
-  weighting?: Weighting,
+  proration?: Proration,
 ): Accumulator {
   if (query.asRecordings) return runsAccumulator(query);
-  const sum = new UsageSum(query, weighting);
+  const sum = new UsageSum(query, proration);
   return {
     ...rowReader(sum, query.selector, tables),
     report: (limit) => ({ case: "usage", value: encodeUsage(sum.report(), limit) }),
@@ -58,7 +58,7 @@ interface Series {
   /** The labels to group by. The series of a group share this array. */
   readonly labels: Labels;
   /** The longest time that one of its profiles covers. */
-  longestHoldMs: number;
+  maxDurationMs: number;
   /** Stands for the series' service and profile type. */
   readonly scope: number;
   /** The `LabelSetTable` number of its public labels, if its type is totaled by label value. */
@@ -90,15 +90,15 @@ export class UsageSum {
   readonly #nextRows: number[] = [];
   readonly #profiles = new ProfileCounter();
   readonly #shared = new SharedProfiles();
-  readonly #weighting: Weighting | undefined;
+  readonly #proration: Proration | undefined;
   readonly #minutes: MinuteUsage;
   readonly #instances: InstanceGroups | undefined;
   readonly #tallies = new Map<string, LabelTally>();
   #talliesSize = 0;
   #valueCount = 0;
 
-  constructor(query: UsageQuery, weighting?: Weighting) {
-    this.#weighting = weighting;
+  constructor(query: UsageQuery, proration?: Proration) {
+    this.#proration = proration;
     this.#query = query;
     this.#minutes = new MinuteUsage(query);
     this.#instances = query.byInstance ? new InstanceGroups() : undefined;
@@ -107,7 +107,7 @@ export class UsageSum {
   add(dataset: ObservedDataset, selected: Uint32Array): void {
     const { rows, includes, resolutionMs = 0, isRollup } = dataset;
     const intervals = dataset.intervals ?? new Intervals(typedRows(dataset));
-    const counted = new CountedTime(intervals, this.#weighting);
+    const counted = new ProratedInterval(intervals, this.#proration);
     if (resolutionMs === MINUTE_MS) return this.#minutes.add(dataset, selected, counted);
     const seriesOf = this.#seriesIn(dataset);
     const known: (Series | undefined)[] = [];
@@ -121,7 +121,7 @@ export class UsageSum {
       if (position !== series.firstRow) this.#nextRows[series.lastRow] = position;
       series.lastRow = position;
       const { firstMs, startMs, endMs, weight } = counted.at(row);
-      series.longestHoldMs = Math.max(series.longestHoldMs, intervals.effectiveDurationMs);
+      series.maxDurationMs = Math.max(series.maxDurationMs, intervals.effectiveDurationMs);
       this.#rows.timesMs.push(rows.timeMs[row]!);
       this.#rows.totals.push(weight * total);
       this.#rows.firstsMs.push(firstMs);
@@ -145,8 +145,11 @@ export class UsageSum {
     const groups = Array.from(byGroup, ([key, series]) => {
       const sources = this.#sourcesOf(series).map((source) => this.#shareOf(this.#rowsOf(source)));
       const labels = JSON.parse(key) as Record<string, string>;
-      const holdMs = series.reduce((longest, { longestHoldMs }) => Math.max(longest, longestHoldMs), 0);
-      return { labels, ...measureUsage(sources, this.#query, holdMs) };
+      const effectiveDurationMs = series.reduce(
+        (longest, { maxDurationMs }) => Math.max(longest, maxDurationMs),
+        0,
+      );
+      return { labels, ...measureUsage(sources, this.#query, effectiveDurationMs) };
     });
     for (const source of this.#sourcesOf(all.filter(({ tallied }) => tallied !== undefined)))
       this.#tallySource(source);
@@ -183,7 +186,7 @@ export class UsageSum {
       const series = {
         number: this.#series.size,
         labels: instanceOf?.(position) ?? this.#groupLabels.get(group)!,
-        longestHoldMs: 0,
+        maxDurationMs: 0,
         scope: scopeOf(position),
         tallied: isTallied(types?.values[types.valueOf[position]! - 1]) ? allOf(position) : undefined,
         firstRow: this.#nextRows.length,
@@ -229,17 +232,17 @@ export class UsageSum {
     const profileCounts = sets.map(
       (set, i) => profiles.profilesIn(set) * (inRows[i]! / profiles.addedTo(set)),
     );
-    return { ...rest, profileCounts, weights: this.#weighting && rest.weights };
+    return { ...rest, profileCounts, weights: this.#proration && rest.weights };
   }
 
   #tallySource(source: readonly Series[]): void {
     const whole = tallyOf(this.#shareOf(this.#rowsOf(source)));
     for (const [name, values] of seriesByLabel(source, this.#labelSets)) {
-      const taken = new Map<number, number>();
+      const counted = new Map<number, number>();
       for (const [value, series] of values) {
         const tally = this.#tallyOf(name, value);
         if (series.length === source.length) addTally(tally, whole);
-        else this.#tallyPart(tally, this.#rowsOf(series), taken);
+        else this.#tallyPart(tally, this.#rowsOf(series), counted);
       }
     }
   }
@@ -247,14 +250,15 @@ export class UsageSum {
   /**
    * Tallies a label value that only some series of a source have.
    *
-   * @param taken - for each set, the sum of `inRows` for the label's earlier values. It is updated.
+   * @param counted - for each set, the sum of `inRows` for the label's earlier values. It is
+   *   updated.
    */
-  #tallyPart(tally: LabelTally, { sets, inRows, ...rest }: Rows, taken: Map<number, number>): void {
+  #tallyPart(tally: LabelTally, { sets, inRows, ...rest }: Rows, counted: Map<number, number>): void {
     const profiles = this.#profiles;
     const profileCounts = sets.map((set, i) => {
       const own = inRows[i]!;
-      const left = profiles.addedTo(set) - (taken.get(set) ?? 0);
-      taken.set(set, (taken.get(set) ?? 0) + own);
+      const left = profiles.addedTo(set) - (counted.get(set) ?? 0);
+      counted.set(set, (counted.get(set) ?? 0) + own);
       const count = profiles.profilesIn(set, own);
       const nowhereElse = profiles.profilesIn(set, left) - profiles.profilesIn(set, left - own);
       tally.sharedCount += rest.weights[i]! * (count - nowhereElse);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { isLog } from "@hearth/block";
+import { isUnmerged } from "@hearth/block";
 import { compileDeletion } from "@hearth/block/deletions";
 import { DataLossError } from "@hearth/errors";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
@@ -15,7 +15,7 @@ import {
 } from "../../support/histories.ts";
 import {
   corrupt,
-  logSegment,
+  unmergedSegment,
   mergedOnce,
   PPROF,
   runQueries,
@@ -34,7 +34,7 @@ const rowOf = (service: string, id: number): RowSketch => ({
   samples: [["main;work", 1n]],
 });
 
-describe("logs", () => {
+describe("unmerged datasets", () => {
   it("give the same results as merged datasets, before and after a merge", async () => {
     const anyScenario = fc.record({
       matchers: anyMatchers,
@@ -59,10 +59,10 @@ describe("logs", () => {
           const { reports, usage } = await runQueries(blocks, { ...scenario, ...range, deletions: compiled });
           return [reports.map(contentOf), usage.profileCount];
         };
-        const logs = build(logSegment);
-        fc.pre(logs.every(({ meta }) => meta.datasets.every(isLog)));
-        expect(await resultOf(logs)).toEqual(await resultOf(build(segment)));
-        const merged = [await mergedOnce(logs), await mergedOnce(build(segment))] as const;
+        const unmerged = build(unmergedSegment);
+        fc.pre(unmerged.every(({ meta }) => meta.datasets.every(isUnmerged)));
+        expect(await resultOf(unmerged)).toEqual(await resultOf(build(segment)));
+        const merged = [await mergedOnce(unmerged), await mergedOnce(build(segment))] as const;
         expect(await resultOf(merged[0])).toEqual(await resultOf(merged[1]));
       }),
       { numRuns: costlyRuns(25) },
@@ -80,7 +80,7 @@ describe("logs", () => {
     { name: "several queries", request: { queries: [TREE, PPROF] }, read: ["batches", "rows"] },
   ])("cost one request per segment: $name", async ({ request, read }) => {
     const blocks = [1, 2, 3].map((number) =>
-      logSegment(
+      unmergedSegment(
         [1, 2, 3].map((id) => rowOf("shop", number * 3 + id)),
         number,
       ),
@@ -95,7 +95,7 @@ describe("logs", () => {
   it("are fetched from many segments at once, even if each segment has many of them", async () => {
     const services = ["a", "b", "c", "d", "e"];
     const blocks = Array.from({ length: 40 }, (_, number) =>
-      logSegment(
+      unmergedSegment(
         services.map((service) => rowOf(service, number)),
         number,
       ),
@@ -109,7 +109,7 @@ describe("logs", () => {
   });
 
   it.each(["rows", "batches"] as const)("are rejected if the section %s is corrupt", async (kind) => {
-    const block = corrupt(logSegment([rowOf("shop", 1)], 1), [kind]);
+    const block = corrupt(unmergedSegment([rowOf("shop", 1)], 1), [kind]);
     await expect(runQueries([block], {})).rejects.toThrow(DataLossError);
   });
 });

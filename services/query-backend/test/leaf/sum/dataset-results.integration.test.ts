@@ -3,7 +3,7 @@ import { compileDeletion } from "@hearth/block/deletions";
 import type { RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import { anyDeletions, anyHistory, anyMatchers, anyRange, labelIs, START } from "../../support/histories.ts";
-import { logSegment, PPROF, runQueries, segment, TREE } from "../../support/query-blocks.ts";
+import { unmergedSegment, PPROF, runQueries, segment, TREE } from "../../support/query-blocks.ts";
 import { contentOf } from "../../support/read-reports.ts";
 import type { LeafQuery } from "../../../src/leaf/leaf-request.ts";
 import { type Cacheable, SectionCache } from "../../../src/leaf/fetch/section-cache.ts";
@@ -58,7 +58,7 @@ describe("cached results", () => {
       fc.array(anyStep, { minLength: 6 }),
       async (history, queries, steps) => {
         // Every block has most of the history, so that it is large and has duplicates.
-        const all = [segment, logSegment, segment].map((build, number) =>
+        const all = [segment, unmergedSegment, segment].map((build, number) =>
           build(
             history.filter((_, i) => i % (3 + 4 * number) > 0).map(({ row }) => row),
             number,

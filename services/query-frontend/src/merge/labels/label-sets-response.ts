@@ -50,7 +50,7 @@ export function encodeLabelSetsResponse(input: LabelSetsInput, limit: ResponseLi
     input.format === "json"
       ? encodeJsonList("labelsSet", jsonOf(sets), limit)
       : encodeLabelSets(sets, field, limit.check);
-  return { bytes, isCut: false };
+  return { bytes, isClamped: false };
 }
 
 /** Yields the JSON of each set. Protobuf's JSON omits empty lists and strings. */
@@ -66,15 +66,15 @@ function* jsonOf(sets: readonly Label[][]): Generator<string> {
 }
 
 function mergeLabelSets({ reports, indexSets, options }: LabelSetsInput, limit: ResponseLimit): Label[][] {
-  const shown = shownLabelSets(indexSets ?? reportedLabelSets(reports), options);
-  const united = indexSets ? [...shown].sort(compareLabels) : distinctLabelSets(shown, limit);
+  const visible = visibleLabelSets(indexSets ?? reportedLabelSets(reports), options);
+  const united = indexSets ? [...visible].sort(compareLabels) : distinctLabelSets(visible, limit);
   // A series that has none of the requested labels normally appears as an empty label set. If no
   // series has any of the labels, we return an empty list rather than a single empty set.
   const isEmpty = united.every((labels) => labels.length === 0);
   return isEmpty || options.onlyLabelled ? united.filter((labels) => labels.length > 0) : united;
 }
 
-function* shownLabelSets(
+function* visibleLabelSets(
   sets: Iterable<Labels>,
   { onlyClassicNames, withTypeLabels }: LabelSetOptions,
 ): Generator<Label[]> {

@@ -22,7 +22,7 @@ export function encodeStringsResponse(
   { strings, onlyClassicNames, format }: StringsInput,
   limit: ResponseLimit,
 ): EncodedResponse {
-  const shown = onlyClassicNames ? strings.filter(isClassicLabelName) : strings;
-  const response = create(LabelValuesResponseSchema, { names: sortByBytes([...new Set(shown)]) });
-  return { bytes: encodeMessage(LabelValuesResponseSchema, response, format, limit), isCut: false };
+  const visible = onlyClassicNames ? strings.filter(isClassicLabelName) : strings;
+  const response = create(LabelValuesResponseSchema, { names: sortByBytes([...new Set(visible)]) });
+  return { bytes: encodeMessage(LabelValuesResponseSchema, response, format, limit), isClamped: false };
 }

@@ -50,7 +50,7 @@ const IDLE_MS = 60_000;
 /** Every gap of a source is worked out for each of its candidates, so we limit their product. */
 const MAX_POD_GAPS = 200_000;
 /** Penalties for a candidate program. They multiply the ratio by which its CPU time is off. */
-const DOUBTS = { otherRuntime: 8, otherName: 2, taken: 1.25 };
+const PENALTIES = { otherRuntime: 8, otherName: 2, alreadyMatched: 1.25 };
 
 /**
  * Finds the sources that duplicate each eBPF recorder. A source that names its pod is looked for in
@@ -125,7 +125,7 @@ function fitting(source: Recorder, candidates: readonly Recorder[]): Recorder[] 
 function duplicatedBy(
   source: Recorder,
   candidates: readonly Recorder[],
-  taken: ReadonlyMap<Recorder, unknown>,
+  alreadyMatched: ReadonlyMap<Recorder, unknown>,
 ): Recorder[] {
   if (candidates.length === 0) return [];
   // The profiler sends nothing for an idle process, but has been watching it all the same.
@@ -138,14 +138,18 @@ function duplicatedBy(
   const factorOf = (total: number): number => Math.max(total / wanted, wanted / total);
   const programs = Array.from(Map.groupBy(candidates, programOf).values(), (own) => {
     const total = totalDuring(own, source);
-    const isTaken = own.some((each) => taken.has(each));
-    return { own, total, doubt: factorOf(total) * doubtOf(own[0]!, source) * (isTaken ? DOUBTS.taken : 1) };
+    const isMatched = own.some((each) => alreadyMatched.has(each));
+    return {
+      own,
+      total,
+      penalty: factorOf(total) * penaltyOf(own[0]!, source) * (isMatched ? PENALTIES.alreadyMatched : 1),
+    };
   });
   const chosen: Recorder[][] = [];
   const pods = new Set<string>();
   const podOf = (each: Recorder): string => `${each.namespace}/${whereOf(each)}`;
   let explained = 0;
-  for (const { own, total } of programs.sort((a, b) => a.doubt - b.doubt)) {
+  for (const { own, total } of programs.sort((a, b) => a.penalty - b.penalty)) {
     // An estimate for a small part of a program's life is too rough to rule the program out.
     if (total > MAX_EXCESS * source.total && total > joinRecordings(own).total / 2) continue;
     if (factorOf(explained + total) >= factorOf(explained)) continue;
@@ -153,8 +157,8 @@ function duplicatedBy(
       const isNeeded = explained < EXPLAINED_SHARE * wanted && total > (1 - EXPLAINED_SHARE) * wanted;
       const [before, next] = [joinRecordings(chosen.flat()), joinRecordings(own)];
       // A release may rename the executable in a pod that keeps its name.
-      const isSuccessor = total > wanted / 100 && totalDuring([next], before) < next.total / 10;
-      if (!isNeeded && !isSuccessor) continue;
+      const isRenamed = total > wanted / 100 && totalDuring([next], before) < next.total / 10;
+      if (!isNeeded && !isRenamed) continue;
     }
     chosen.push(own);
     for (const each of own) pods.add(podOf(each));
@@ -163,12 +167,14 @@ function duplicatedBy(
   return chosen.flat();
 }
 
-function doubtOf({ labels }: Recorder, source: Recorder): number {
+function penaltyOf({ labels }: Recorder, source: Recorder): number {
   const executable = firstValue(labels, EXECUTABLE_LABELS);
   const sdk = SDK_LABELS.map((name) => source.labels[name] ?? "").join(" ");
   const isOther =
     /spy|pyroscope/u.test(sdk) && RUNTIMES.some((each) => each.test(sdk) !== each.test(executable));
-  return (isOther ? DOUBTS.otherRuntime : 1) * (source.serviceName === executable ? 1 : DOUBTS.otherName);
+  return (
+    (isOther ? PENALTIES.otherRuntime : 1) * (source.serviceName === executable ? 1 : PENALTIES.otherName)
+  );
 }
 
 /** Estimates the CPU time that `recordings` had while `other` ran, as if their load was steady. */

@@ -53,7 +53,10 @@ export function encodeBinariesResponse({ columns, hasShares, includesNamed }: Bi
       totalShare: total / (sum || 1),
     }));
   const schema = ListUnsymbolizedBinariesResponseSchema;
-  return { bytes: toBinary(schema, create(schema, { binaries, totalCount: listed.length })), isCut: false };
+  return {
+    bytes: toBinary(schema, create(schema, { binaries, totalCount: listed.length })),
+    isClamped: false,
+  };
 }
 
 /** Returns the binary of each mapping that has unnamed frames, or may have had some. */

@@ -46,9 +46,9 @@ export function mergePprof(
   limit: ResponseLimit,
 ): EncodedResponse {
   const { header, maxNodes, aggregateCallees } = options;
-  if (columns.length === 0) return { bytes: new TextEncoder().encode(EMPTY[format]), isCut: false };
+  if (columns.length === 0) return { bytes: new TextEncoder().encode(EMPTY[format]), isClamped: false };
   const whole = sumProfiles(columns);
-  const { isCut } = whole;
+  const { isClamped } = whole;
   const isRejected = aggregateCallees && !hasStartLines(whole);
   if (isRejected && options.needsStartLines) throw new FailedPreconditionError(NO_START_LINES);
   const encode = (sum: ProfileSum): EncodedResponse["bytes"] =>
@@ -65,12 +65,12 @@ export function mergePprof(
   try {
     const bytes = encode(aggregateCallees ? joinCallees(whole) : whole);
     limit.check(bytes.length);
-    return { bytes, isCut, ...(isRejected && { warning: NO_START_LINES }) };
+    return { bytes, isClamped, ...(isRejected && { warning: NO_START_LINES }) };
   } catch (error) {
     if (maxNodes === 0 || !(error instanceof InvalidArgumentError)) throw error;
     const warning =
       `the profile has no line numbers, because it would exceed ${limit.maxBytes} bytes with them ` +
       "(-query-frontend.max-response-size); shorten the time range, or lower max_nodes";
-    return { bytes: encode(withoutLines(whole)), isCut, warning };
+    return { bytes: encode(withoutLines(whole)), isClamped, warning };
   }
 }

@@ -1,4 +1,4 @@
-import { ExactSums, fitTotal, type ExactColumn } from "@hearth/columns";
+import { ExactSums, clampTotal, type ExactColumn } from "@hearth/columns";
 import { decodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
 
@@ -13,12 +13,12 @@ export interface ProfileSum {
  * Merges the profile columns reported by the backends, summing the values for each stack trace.
  *
  * Profile viewers compute the total of all values. If that total would overflow a signed 64-bit
- * integer, we clamp the values and set `isCut` in the result.
+ * integer, we clamp the values and set `isClamped` in the result.
  */
-export function sumProfiles(encoded: readonly Uint8Array[]): ProfileSum & { readonly isCut: boolean } {
+export function sumProfiles(encoded: readonly Uint8Array[]): ProfileSum & { readonly isClamped: boolean } {
   const { symbols, values } = sumColumns(encoded);
-  const { column, isCut } = fitTotal(values);
-  return { symbols, values: column, isCut };
+  const { column, isClamped } = clampTotal(values);
+  return { symbols, values: column, isClamped };
 }
 
 function sumColumns(encoded: readonly Uint8Array[]): ProfileSum {

@@ -31,13 +31,13 @@ export function mergeProfileLists(
 }
 
 function listed({ profileId, timeMs, value, labels, summedCount }: FoundProfile): ListedProfile {
-  const shown = labels.filter(({ name }) => !name.startsWith("__"));
+  const visible = labels.filter(({ name }) => !name.startsWith("__"));
   return {
     profileId: uuid(profileId),
     profileTypeId: labels.find(({ name }) => name === PROFILE_TYPE_LABEL)?.value ?? "",
     timeMs,
     value,
-    labels: Object.fromEntries(shown.map((label) => [label.name, label.value])),
+    labels: Object.fromEntries(visible.map((label) => [label.name, label.value])),
     summedCount,
   };
 }

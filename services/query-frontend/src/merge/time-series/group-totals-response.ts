@@ -29,7 +29,7 @@ export function encodeGroupTotalsResponse(
 ): EncodedResponse {
   const maxCount = maxGroups || MAX_RESPONSE_BYTES / ENTRY_BYTES;
   const options = { ...step, limit: maxCount + 1, groupBy };
-  const { series, isCut } = mergeTimeSeries(reports, options, limit);
+  const { series, isClamped } = mergeTimeSeries(reports, options, limit);
   const response = create(GetGroupTotalsResponseSchema, { isProvisional });
   let sizeBytes = 0;
   for (const { labels, values: totals } of series) {
@@ -43,5 +43,5 @@ export function encodeGroupTotalsResponse(
     if (response.isTruncated) break;
     response.groups.push(create(GroupTotalSchema, { labelValues, total: totals[0] ?? 0 }));
   }
-  return { bytes: encodeMessage(GetGroupTotalsResponseSchema, response, format, limit), isCut };
+  return { bytes: encodeMessage(GetGroupTotalsResponseSchema, response, format, limit), isClamped };
 }

@@ -53,7 +53,7 @@ export function encodeHeatmapResponse(
     };
   });
   const schema = SelectHeatmapResponseSchema;
-  return { bytes: encodeMessage(schema, create(schema, { series }), format, limit), isCut: false };
+  return { bytes: encodeMessage(schema, create(schema, { series }), format, limit), isClamped: false };
 }
 
 function wireSlot(

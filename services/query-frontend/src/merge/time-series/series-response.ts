@@ -31,11 +31,11 @@ export function encodeSeriesResponse(
   { reports, options, format }: TimeSeriesInput & { readonly format: Encoding },
   limit: ResponseLimit,
 ): EncodedResponse {
-  const { series, isCut } = mergeTimeSeries(reports, options, limit);
-  if (format === "json") return { bytes: encodeJsonList("series", jsonOf(series, limit), limit), isCut };
+  const { series, isClamped } = mergeTimeSeries(reports, options, limit);
+  if (format === "json") return { bytes: encodeJsonList("series", jsonOf(series, limit), limit), isClamped };
   const writer = new WireWriter(1024, limit.check);
   for (const one of series) writeSeries(writer, one);
-  return { bytes: writer.finish(), isCut };
+  return { bytes: writer.finish(), isClamped };
 }
 
 function writeSeries(writer: WireWriter, { labels, timesMs, values, exemplars }: MergedSeries): void {

@@ -53,7 +53,7 @@ export interface MergedTimeSeries {
   /** The series, largest first and then by labels. Each is built when it is reached. */
   readonly series: Iterable<MergedSeries>;
   /** Whether any point may include a value that was clamped to prevent overflow. */
-  readonly isCut: boolean;
+  readonly isClamped: boolean;
 }
 
 /**
@@ -70,13 +70,13 @@ export function mergeTimeSeries(
   const numbers = reported.numbers();
   const totals = new Float64Array((numbers.at(-1) ?? 0) + 1);
   const pointCounts = new Uint32Array(totals.length);
-  let isCut = false;
+  let isClamped = false;
   for (const series of numbers) {
     const points = reported.pointsOf(series);
     const { values } = mergePoints(points, options);
     // A profile total that overflows is clamped to 2^63 - 1, which rounds to 2^63 as a double. Any
     // sum that large may therefore include a clamped total.
-    isCut ||= (options.aggregation === "average" ? points.sums : values).some((sum) => sum >= 2 ** 63);
+    isClamped ||= (options.aggregation === "average" ? points.sums : values).some((sum) => sum >= 2 ** 63);
     totals[series] = values.reduce(
       (total, value) => (options.ranksByPeak ? Math.max(total, value) : total + value),
       0,
@@ -92,7 +92,7 @@ export function mergeTimeSeries(
   function* build(): Generator<MergedSeries> {
     for (const series of kept) yield buildSeries(reported, series, options);
   }
-  return { series: build(), isCut };
+  return { series: build(), isClamped };
 }
 
 /** The size of a point in JSON. Binary responses count it too, and so have the same limit. */

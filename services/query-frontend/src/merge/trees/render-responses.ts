@@ -42,12 +42,12 @@ export interface RenderDiffInput {
 export function encodeRender(input: RenderInput, limit: ResponseLimit): EncodedResponse {
   const drawn = drawFlameGraph(input.trees, input.maxNodes, "binary", limit);
   const graph = fromBinary(FlameGraphSchema, drawn.bytes);
-  const { series, isCut } = mergeTimeSeries(input.reports, input.options, limit);
+  const { series, isClamped } = mergeTimeSeries(input.reports, input.options, limit);
   const bytes = encodeJson(
     singleFlamebearer(input.profileType, graph, timelinesOf([...series], input)),
     limit,
   );
-  return { bytes, isCut: drawn.isCut || isCut };
+  return { bytes, isClamped: drawn.isClamped || isClamped };
 }
 
 /** Merges the partial results into the JSON response body for `/pyroscope/render-diff`. */
@@ -57,7 +57,7 @@ export function encodeRenderDiff(
 ): EncodedResponse {
   const drawn = drawDiff(left, right, maxNodes, "binary", limit, minTotals);
   const graph = fromBinary(FlameGraphDiffSchema, drawn.bytes);
-  return { bytes: encodeJson(doubleFlamebearer(profileType, graph), limit), isCut: drawn.isCut };
+  return { bytes: encodeJson(doubleFlamebearer(profileType, graph), limit), isClamped: drawn.isClamped };
 }
 
 function timelinesOf(

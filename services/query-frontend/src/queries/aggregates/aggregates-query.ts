@@ -54,13 +54,13 @@ const MAX_SAMPLE_LEAVES = 3;
 /** Fetches the totals over time of the profiles that the aggregates of a selection stand for. */
 export function fetchAggregateUsage(
   frontend: QueryFrontend,
-  { range, matchers, selector, weighting }: SampleSelection,
+  { range, matchers, selector, proration }: SampleSelection,
   call: MergeCall,
   layout: Pick<UsageQuery, "grid" | "groupBy" | "countsValues" | "byInstance"> = {},
 ): Promise<UsageReports> {
   const query = {
     range,
-    weighting,
+    proration,
     matchers: [...matchers, HAS_STACK_TRACES],
     selector: profilesOf(selector),
   };
@@ -151,14 +151,14 @@ async function fetchReports(
 }
 
 export function aggregateScopeOf(
-  { range, matchers, weighting }: SampleSelection,
+  { range, matchers, proration }: SampleSelection,
   { tenants }: MergeCall,
 ): QueryScope | undefined {
   return (
     range && {
       tenants,
       range,
-      weighting,
+      proration,
       matchers: [...matchers, HAS_STACK_TRACES],
       sections: SAMPLE_SECTIONS,
     }

@@ -9,7 +9,7 @@ import type { QueryFrontend } from "../../query-frontend.ts";
 import { fetchReducedFunctions } from "../functions/functions-query.ts";
 import type { SampleSelection } from "../analysis-request.ts";
 import { oneStep } from "../usage/usage-query.ts";
-import { fetchWeighted } from "../usage/weighting.ts";
+import { fetchProratedSelection } from "../usage/proration.ts";
 import {
   fetchAggregates,
   fetchAggregateUsage,
@@ -20,7 +20,7 @@ import {
 } from "./aggregates-query.ts";
 import type { ComparisonInputs } from "../../merge/aggregates/decode-comparison.ts";
 import { joinEstimates } from "../../execute/query-attempt.ts";
-import { sampleTolerance } from "../../plan/query-scope.ts";
+import { allowSubsamples } from "../../plan/query-scope.ts";
 
 /** If only one side exceeds the budget, the other side retains at least this many samples. */
 const SMALL_SIDE_SAMPLES = 85_000;
@@ -46,8 +46,8 @@ export async function fetchComparison(
   call: MergeCall,
 ): Promise<ComparisonInputs> {
   const [a, b] = await Promise.all([
-    fetchWeighted(frontend, asked.a, profileTypeId, call),
-    fetchWeighted(frontend, asked.b, profileTypeId, call),
+    fetchProratedSelection(frontend, asked.a, profileTypeId, call),
+    fetchProratedSelection(frontend, asked.b, profileTypeId, call),
   ]);
   const rangeMs = Math.max(lengthOf(a), lengthOf(b));
   const buckets = { stepMs: aggregateStepMs(rangeMs, isGauge(profileTypeId)), maxStepMs: rangeMs / 2 };
@@ -58,7 +58,7 @@ export async function fetchComparison(
     });
   const [builds, estimated] = await Promise.all([
     Promise.all([a, b].map(fetchBuilds)),
-    call.reading && fetchEstimates(frontend, [a, b], buckets, call),
+    call.clientQuery && fetchEstimates(frontend, [a, b], buckets, call),
   ]);
   if (estimated) {
     const [ownA, ownB] = estimated.map((side, i) => ({
@@ -107,7 +107,7 @@ function fetchEstimates(
     return (
       scope && {
         ...scope,
-        tolerance: sampleTolerance(side.selector, {
+        allowedDownsampling: allowSubsamples(side.selector, {
           hours: buckets.stepMs % HOUR_MS === 0,
           share: 1 / 8,
           minRetainedCount: MIN_RETAINED_SAMPLES,

@@ -12,7 +12,7 @@ import { selectsIds } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { optionsOf, type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
-import { fetchRateDuration } from "../usage/weighting.ts";
+import { fetchRateDuration } from "../usage/proration.ts";
 import { fetchComparison } from "./comparison-query.ts";
 
 /** Fetches the inputs of `CompareProfiles`. The query limits apply to each side separately. */

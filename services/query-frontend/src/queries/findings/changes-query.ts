@@ -16,7 +16,7 @@ import { SourcePreference } from "../../source-preference.ts";
 import { fetchSeries } from "../labels/label-queries.ts";
 import { fetchUsage, gridOver, halfOpenRange, type UsageQuery } from "../usage/usage-query.ts";
 import type { DetectionTask } from "../../merge/findings/findings-task.ts";
-import { fetchRateDuration, withTimeWeights } from "../usage/weighting.ts";
+import { fetchRateDuration, withProration } from "../usage/proration.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import {
   labelMatchers,
@@ -74,7 +74,7 @@ export function planChanges(frontend: QueryFrontend, request: ChangesRequest, ca
   const matchers = [...selected, { name: PROFILE_TYPE_LABEL, ...types }];
   const typeLabels = chosenType ? [] : [PROFILE_TYPE_LABEL];
   return new PlannedChanges(frontend, call, {
-    displayedQuery: withTimeWeights(frontend, {
+    displayedQuery: withProration(frontend, {
       range: request.skipLevels ? undefined : period,
       matchers,
       // A gauge's mean is taken over the steps of a chart. A rate needs only one total.

@@ -79,7 +79,7 @@ function findingsCall(frontend: QueryFrontend, call: QueryCall): FindingsCall {
       fetchOwnCodePrefixes: () => fetchOwnCodePrefixes(frontend, call),
       planChanges: (request) => planChanges(frontend, request, call),
       runCheck: (due, prefixes, stop) =>
-        runCheck(frontend, due, prefixes, { tenants, signal: stop, plans: call.reading?.plans }),
+        runCheck(frontend, due, prefixes, { tenants, signal: stop, plans: call.clientQuery?.plans }),
     },
   };
 }

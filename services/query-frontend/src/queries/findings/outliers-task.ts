@@ -87,11 +87,11 @@ async function planGrid(
   matchers: readonly Matcher[],
   call: QueryCall,
 ): Promise<TimeGrid> {
-  const { tenants, reading } = call;
+  const { tenants, clientQuery } = call;
   const { timeBudgetMs, maxQueryLookbackMs } = frontend.limitsFor(tenants);
   const scope = { tenants, range, matchers, sections: TIME_SERIES_SECTIONS };
   const share = BUDGET_SHARE[matchers.some(({ name }) => name === SERVICE_NAME_LABEL) ? "service" : "fleet"];
-  const affordableMs = reading?.wantsExact
+  const affordableMs = clientQuery?.wantsExact
     ? range.startMs
     : await frontend.executor.affordableStart(scope, share * timeBudgetMs, call);
   const endMs = range.endMs + 1;

@@ -9,13 +9,13 @@ import type { AnalysisOptions, Graphs } from "@hearth/analysis";
 import { type TreeReport, TreeView } from "@hearth/proto/hearth/query/v1";
 
 import type { MergeCall } from "../../merge/merger.ts";
-import type { Tolerance } from "../../plan/query-scope.ts";
+import type { AllowedDownsampling } from "../../plan/query-scope.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import {
   isWhole,
   readTrees,
   roundNodesOf,
-  type TreeQuestion,
+  type TreeParameters,
   type TreeReader,
   type TreeSelection,
 } from "../rounds/tree-reader.ts";
@@ -27,7 +27,7 @@ export interface FunctionsQuery extends AnalysisOptions {
   readonly byService?: boolean;
   /** A query for a ranking without graphs sets this. See `TotalsQuery` in `query.proto`. */
   readonly forRanking?: boolean;
-  readonly tolerance?: Partial<Tolerance>;
+  readonly allowedDownsampling?: Partial<AllowedDownsampling>;
 }
 
 /** An overview has at least this many of the heaviest nodes. */
@@ -36,7 +36,7 @@ const OVERVIEW_NODES = 4096;
 const WHOLE_NODES = 2 ** 18;
 
 /** An analysis does several times as much with each node as a flame graph. */
-const TOLERANCE = { share: 1 / 8 };
+const DOWNSAMPLING = { share: 1 / 8 };
 
 /**
  * Fetches the totals of the functions and call pairs of one side, and the graphs that it asks for.
@@ -46,7 +46,7 @@ export function fetchFunctions(
   query: FunctionsQuery,
   call: MergeCall,
 ): Promise<FunctionData> {
-  return readTrees(frontend, { tolerance: TOLERANCE, ...query }, call, async (reader) => {
+  return readTrees(frontend, { allowedDownsampling: DOWNSAMPLING, ...query }, call, async (reader) => {
     // A backend that has all of a service can guess its own code without an overview.
     const { isEstimate, leafCount } = reader.plans[0]!;
     const { forRanking, byService = false, prefixes = [] } = query;
@@ -70,7 +70,7 @@ export function fetchReducedFunctions(
   query: FunctionsQuery,
   call: MergeCall,
 ): Promise<ReducedFunctions> {
-  return readTrees(frontend, { tolerance: TOLERANCE, ...query }, call, async (reader) => {
+  return readTrees(frontend, { allowedDownsampling: DOWNSAMPLING, ...query }, call, async (reader) => {
     const reports = await fetchOverview(frontend, reader, query);
     return reduce(reader, query, await overviewOf(frontend, reports, query, call));
   });
@@ -111,7 +111,7 @@ async function reduce(
     dropsTies: true,
     weights: overview.totals.map((total) => 1 / (total || 1)),
   };
-  const [first, ...others] = views.map(([, view, path]): TreeQuestion => ({ ...common, view, path }));
+  const [first, ...others] = views.map(([, view, path]): TreeParameters => ({ ...common, view, path }));
   const wanted = {
     pairRules: overview.rules,
     prefixes: [...prefixes],
@@ -123,6 +123,6 @@ async function reduce(
     totals: wanted,
   });
   const all = [trees];
-  for (const question of others) all.push((await reader.top(question)).trees);
+  for (const parameters of others) all.push((await reader.top(parameters)).trees);
   return { overview, totals, graphs: Object.fromEntries(views.map(([name], i) => [name, all[i]!])) };
 }

@@ -16,12 +16,12 @@ import {
 } from "../../request/sample-filter.ts";
 import { HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
-import { fetchRateDuration, fetchTotalUsage, withTimeWeights, weightingOf } from "../usage/weighting.ts";
+import { fetchRateDuration, fetchTotalUsage, withProration, prorationOf } from "../usage/proration.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";
 import type { LeafEstimate } from "../../execute/query-attempt.ts";
-import { sampleTolerance } from "../../plan/query-scope.ts";
+import { allowSubsamples } from "../../plan/query-scope.ts";
 
 const DEFAULT_TOP_FUNCTIONS = 7;
 const MAX_TOP_FUNCTIONS = 100;
@@ -77,11 +77,11 @@ async function fetchLargest(
   const data = await fetchFunctions(
     frontend,
     {
-      sides: [withTimeWeights(frontend, selection)],
+      sides: [withProration(frontend, selection)],
       prefixes,
       forRanking: true,
       omitGraph: true,
-      tolerance: FOR_RANKING,
+      allowedDownsampling: FOR_RANKING,
     },
     call,
   );
@@ -96,10 +96,10 @@ async function fetchTimes(
   call: QueryCall,
 ): Promise<HistoryTimes> {
   const [startMs, endMs] = range ? [range.startMs, range.endMs + 1] : [0, 0];
-  const weighting = range && weightingOf(range);
+  const proration = range && prorationOf(range);
   const query = {
     range,
-    weighting,
+    proration,
     matchers: [...matchers, HAS_STACK_TRACES],
     selector: profilesOf(selector),
   };
@@ -133,13 +133,13 @@ async function fetchFunctionSums(
   const scope = {
     tenants: call.tenants,
     range,
-    weighting: { startMs, endMs, gaugeUnitMs },
+    proration: { startMs, endMs, gaugeUnitMs },
     matchers: [...matchers, HAS_STACK_TRACES],
     sections: SAMPLE_SECTIONS,
-    tolerance: sampleTolerance(selector, { hours: grid.stepMs % HOUR_MS === 0, steps }),
+    allowedDownsampling: allowSubsamples(selector, { hours: grid.stepMs % HOUR_MS === 0, steps }),
   };
   // An earlier read has only chosen the functions, so we discard its margin of error.
-  call.reading?.takeEstimate();
+  call.clientQuery?.takeEstimate();
   return frontend.executor.withPlans([scope], call, async ([plan]) => {
     const all = await plan!.read({ case: "timeSeries", value: query });
     const reports = all.flatMap(({ report }) => (report.case === "timeSeries" ? [report.value] : []));

@@ -16,7 +16,7 @@ import {
 } from "../../request/selectors.ts";
 import { fetchLabelValues } from "../labels/label-queries.ts";
 import type { FunctionData } from "../../merge/functions/function-data.ts";
-import { fetchRateDuration, withTimeWeights } from "../usage/weighting.ts";
+import { fetchRateDuration, withProration } from "../usage/proration.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { checkSearch } from "../analysis-request.ts";
@@ -25,7 +25,7 @@ import { halfOpenRange } from "../usage/usage-query.ts";
 /** The types of CPU time differ only in their period, which is wall time for Node.js. */
 const CPU_TIME = "process_cpu:cpu:nanoseconds:";
 /** Analyzing each service takes four times as long as a flame graph, so we lower the budget. */
-const TOLERANCE = { exactShare: 1 / 4, share: 1 / 16 };
+const DOWNSAMPLING = { exactShare: 1 / 4, share: 1 / 16 };
 const MEASURES = ["own", "self", "total", "library"] as const;
 const DEFAULT_MAX_FUNCTIONS = 100;
 const MAX_FUNCTIONS = 10_000;
@@ -50,7 +50,7 @@ export async function fetchTopFunctionsTask(
   const estimates: Estimate[] = [];
   for (const value of new Set(types.toSorted())) {
     const sides = [
-      withTimeWeights(frontend, {
+      withProration(frontend, {
         range,
         matchers: [...matchers, { name: PROFILE_TYPE_LABEL, value, type: MatchType.EQUAL }],
       }),
@@ -59,15 +59,22 @@ export async function fetchTopFunctionsTask(
       value,
       await fetchFunctions(
         frontend,
-        { sides, prefixes, byService: true, forRanking: true, tolerance: TOLERANCE, omitGraph: true },
+        {
+          sides,
+          prefixes,
+          byService: true,
+          forRanking: true,
+          allowedDownsampling: DOWNSAMPLING,
+          omitGraph: true,
+        },
         call,
       ),
     );
-    const estimate = call.reading?.takeEstimate();
+    const estimate = call.clientQuery?.takeEstimate();
     if (estimate) estimates.push(estimate);
   }
   // The list adds up the types, so a tiny one must not decide its margin of error.
-  call.reading?.noteEstimate(joinEstimates(estimates));
+  call.clientQuery?.noteEstimate(joinEstimates(estimates));
   const {
     pricePerCoreHour: perCoreHour,
     pricePerGbHour: perGbHour,

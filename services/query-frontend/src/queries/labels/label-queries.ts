@@ -47,14 +47,14 @@ export async function fetchSeries(
   { labelNames, ...query }: LabelScope & { readonly labelNames: readonly string[] },
   call: QueryCall,
 ): Promise<EncodedLabelSets> {
-  const tolerance = {
+  const allowedDownsampling = {
     reads: "totals",
     minutes: labelNames.length > 0,
     hours: true,
     exactShare: 1 / 4,
   } as const;
   const reports = await frontend.executor.run(
-    { tenants: call.tenants, ...query, sections: LABEL_SECTIONS, tolerance },
+    { tenants: call.tenants, ...query, sections: LABEL_SECTIONS, allowedDownsampling },
     { case: "series", value: { labelNames: [...labelNames] } },
     call,
   );

@@ -67,16 +67,16 @@ async function fromSeries(
   { range, matchers, labelNames }: SeriesLabels & { readonly matchers: readonly Matcher[] },
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SeriesResponseSchema>> {
-  const shown = call.acceptsUtf8LabelNames ? labelNames : labelNames.filter(isClassicLabelName);
+  const visible = call.acceptsUtf8LabelNames ? labelNames : labelNames.filter(isClassicLabelName);
   // Return early if all of the requested names were filtered out, because `fetchSeries` treats an
   // empty list as a request for every label.
-  if (labelNames.length > 0 && shown.length === 0) return {};
-  const reports = await fetchSeries(frontend, { range, matchers, labelNames: shown }, call);
+  if (labelNames.length > 0 && visible.length === 0) return {};
+  const reports = await fetchSeries(frontend, { range, matchers, labelNames: visible }, call);
   const options = {
     onlyClassicNames: !call.acceptsUtf8LabelNames,
     // If we filtered out any of the requested label names, drop the series that end up with no
     // labels.
-    onlyLabelled: shown.length < labelNames.length,
+    onlyLabelled: visible.length < labelNames.length,
     withTypeLabels: false,
   };
   const merge = (format: Encoding): Promise<Uint8Array> =>

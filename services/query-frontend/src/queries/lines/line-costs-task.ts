@@ -8,11 +8,11 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { HAS_STACK_TRACES } from "../../request/selectors.ts";
 import { type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
-import { sampleTolerance } from "../../plan/query-scope.ts";
-import { fetchWeighted } from "../usage/weighting.ts";
+import { allowSubsamples } from "../../plan/query-scope.ts";
+import { fetchProratedSelection } from "../usage/proration.ts";
 
 /** A function has few lines. With this many samples, one with a tenth of its cost is within 7%. */
-const TOLERANCE = { retainedCount: 8_500 };
+const DOWNSAMPLING = { retainedCount: 8_500 };
 
 /** Fetches the inputs of `GetLineCosts`. The totals by version tell which is the newest. */
 export async function fetchLineCostsTask(
@@ -21,23 +21,23 @@ export async function fetchLineCostsTask(
   call: QueryCall,
 ): Promise<AnalysisTask> {
   if (request.functionName === "") throw new InvalidArgumentError("function_name is required");
-  const selection = await fetchWeighted(
+  const selection = await fetchProratedSelection(
     frontend,
     selectionOf(frontend, request, call),
     request.profileTypeId,
     call,
   );
-  const { range, matchers, weighting } = selection;
+  const { range, matchers, proration } = selection;
   const [reports, usage] = await Promise.all([
     fetchLines(frontend, selection, request.functionName, call),
-    fetchUsage(frontend, { range, matchers, weighting, grid: oneStep(range), groupBy: VERSION_LABELS }, call),
+    fetchUsage(frontend, { range, matchers, proration, grid: oneStep(range), groupBy: VERSION_LABELS }, call),
   ]);
   return { type: "line-costs", reports, usage };
 }
 
 async function fetchLines(
   { executor }: QueryFrontend,
-  { range, matchers, selector, weighting }: SampleSelection,
+  { range, matchers, selector, proration }: SampleSelection,
   functionName: string,
   call: QueryCall,
 ): Promise<Uint8Array[]> {
@@ -47,10 +47,10 @@ async function fetchLines(
     {
       tenants: call.tenants,
       range,
-      weighting,
+      proration,
       matchers: [...matchers, HAS_STACK_TRACES],
       sections: SAMPLE_SECTIONS,
-      tolerance: sampleTolerance(selector, TOLERANCE),
+      allowedDownsampling: allowSubsamples(selector, DOWNSAMPLING),
     },
     { case: "lines", value: { selector: selector ?? {}, groupBy, functionName } },
     call,

@@ -15,7 +15,7 @@ import { type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchComparison } from "../aggregates/comparison-query.ts";
 import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
-import { fetchRateDuration, fetchTotalUsage, withTimeWeights } from "../usage/weighting.ts";
+import { fetchRateDuration, fetchTotalUsage, withProration } from "../usage/proration.ts";
 
 const NO_ENDPOINT = ENDPOINT_LABELS.map((name) => ({ name, type: MatchType.EQUAL, value: "" }));
 
@@ -39,7 +39,7 @@ export async function fetchPeakTask(
   const fetchSide = async (period: Period) => {
     const side = during(period, selection);
     const query = {
-      ...withTimeWeights(frontend, side),
+      ...withProration(frontend, side),
       grid: oneStep(side.range),
       talliedType: profileTypeId,
     };

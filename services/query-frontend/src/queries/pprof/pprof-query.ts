@@ -78,7 +78,7 @@ export function fetchStacks(
   const { selector = {}, maxNodes } = query;
   return readTrees(
     frontend,
-    { sides: [query], maxNodes, tolerance: { share: 1 / 4 } },
+    { sides: [query], maxNodes, allowedDownsampling: { share: 1 / 4 } },
     call,
     async (reader) => {
       const plan = reader.plans[0]!;
@@ -91,7 +91,7 @@ export function fetchStacks(
       const mayFit = maxNodes === 0 || selectsIds(selector) || USUAL_STACK_SHARE * plan.mostStacks() <= share;
       let reports = mayFit ? await read(query.shortening, maxNodes && share) : undefined;
       if (!reports || (maxNodes > 0 && reports.some(({ exceededStacks }) => exceededStacks > 0))) {
-        const { trees } = await reader.top({ view: TreeView.NAMED, maxNodes }, { isSettled: true });
+        const { trees } = await reader.top({ view: TreeView.NAMED, maxNodes }, { mergesReports: true });
         reports = await read({ case: "withinTree", value: trees[0]![0]! });
       }
       const limit = reports.find(({ exceededStacks }) => exceededStacks > 0)?.exceededStacks;

@@ -8,7 +8,7 @@ import type { QueryFrontend } from "../../query-frontend.ts";
 import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 import type { PlanReader } from "../../execute/query-attempt.ts";
-import { sampleTolerance, type Tolerance, type Weighting } from "../../plan/query-scope.ts";
+import { allowSubsamples, type AllowedDownsampling, type Proration } from "../../plan/query-scope.ts";
 
 /** Selects samples. Profiles whose stacks were removed at ingestion are always left out. */
 export interface TreeSelection {
@@ -17,15 +17,15 @@ export interface TreeSelection {
   readonly matchers: readonly Matcher[];
   readonly selector?: MessageInitShape<typeof SampleSelectorSchema> | undefined;
   /** If set, each profile counts by the share of its duration that lies in the range. */
-  readonly weighting?: Weighting | undefined;
+  readonly proration?: Proration | undefined;
 }
 
-/** The question that every side (compared selection) is asked. See `TreeQuery` in `query.proto`. */
-export type TreeQuestion = Pick<
+/** What is requested for each compared selection. See `TreeQuery` in `query.proto`. */
+export type TreeParameters = Pick<
   MessageInitShape<typeof TreeQuerySchema>,
   "view" | "path" | "byService" | "totals" | "flameGraph"
 > &
-  Pick<Round, "maxNodes" | "weights" | "dropsTies" | "pins">;
+  Pick<Round, "maxNodes" | "weights" | "dropsTies" | "candidates">;
 
 /** The memory for partial results that a reported node takes while the reports are added. */
 const NODE_BYTES = 64;
@@ -37,32 +37,32 @@ const MIN_LEAF_NODES = 2 ** 16;
 const MIN_LEAVES = 3;
 
 /**
- * Lets `work` ask any number of questions about the same blocks. It may be started again.
+ * Lets `work` run any number of tree queries over the same blocks. A retry calls it again.
  *
- * @param query.tolerance - overrides a flame graph's rules for reading downsampled data.
+ * @param query.allowedDownsampling - overrides a flame graph's rules for reading downsampled data.
  */
 export function readTrees<T>(
   frontend: QueryFrontend,
   query: {
     readonly sides: readonly TreeSelection[];
     readonly maxNodes?: number | undefined;
-    readonly tolerance?: Partial<Tolerance>;
+    readonly allowedDownsampling?: Partial<AllowedDownsampling>;
   },
   call: MergeCall,
   work: (reader: TreeReader) => Promise<T>,
 ): Promise<T> {
-  const { sides, maxNodes = 0, tolerance } = query;
+  const { sides, maxNodes = 0, allowedDownsampling } = query;
   const leafNodes = Math.max(MIN_LEAF_NODES, 2 * SKETCH_MARGIN * maxNodes);
   const maxLeaves = Math.max(MIN_LEAVES, Math.ceil(roundNodesOf(frontend) / sides.length / leafNodes));
   const scopes = sides.map(
-    ({ range, matchers, selector, weighting }) =>
+    ({ range, matchers, selector, proration }) =>
       range && {
         tenants: call.tenants,
         range,
-        weighting,
+        proration,
         matchers: [...matchers, HAS_STACK_TRACES],
         sections: SAMPLE_SECTIONS,
-        tolerance: sampleTolerance(selector, tolerance),
+        allowedDownsampling: allowSubsamples(selector, allowedDownsampling),
         maxLeaves,
       },
   );
@@ -98,16 +98,16 @@ export class TreeReader {
    *
    * @param roundNodes - a lower limit than usual on the nodes of all reports together.
    */
-  round(question: TreeQuestion, roundNodes = Infinity): Promise<TreeReport[][]> {
+  round(parameters: TreeParameters, roundNodes = Infinity): Promise<TreeReport[][]> {
     const leafCount = this.plans.reduce((sum, plan) => sum + plan.leafCount, 0);
     const share = Math.ceil(Math.min(roundNodes, roundNodesOf(this.#frontend)) / Math.max(1, leafCount));
     const sizes = {
-      maxNodes: BigInt(question.maxNodes),
-      reportNodes: Math.min(2 ** 31, Math.max(share, question.maxNodes)),
+      maxNodes: BigInt(parameters.maxNodes),
+      reportNodes: Math.min(2 ** 31, Math.max(share, parameters.maxNodes)),
     };
     return Promise.all(
       this.plans.map(async (plan, side) => {
-        const value = { ...question, ...sizes, selector: this.#sides[side]!.selector ?? {} };
+        const value = { ...parameters, ...sizes, selector: this.#sides[side]!.selector ?? {} };
         const reports = await plan.read({ case: "tree", value });
         return reports.flatMap(({ report }) => (report.case === "tree" ? [report.value] : []));
       }),
@@ -117,29 +117,29 @@ export class TreeReader {
   /**
    * Runs rounds until the heaviest nodes are exact. Returns the trees and totals of each side.
    *
-   * @param options.isSettled - makes sure that each side has one tree, with only the heaviest
+   * @param options.mergesReports - makes sure that each side has one tree, with only the heaviest
    *   nodes.
    * @param options.first - the reports of the first round, if the caller has run it already.
    */
   async top(
-    question: TreeQuestion,
-    { isSettled, first }: { isSettled?: boolean; first?: TreeReport[][] } = {},
+    parameters: TreeParameters,
+    { mergesReports, first }: { mergesReports?: boolean; first?: TreeReport[][] } = {},
   ): Promise<Record<"trees" | "totals", Uint8Array[][]>> {
-    let reports = first ?? (await this.round(question));
+    let reports = first ?? (await this.round(parameters));
     // These are copied, because the buffers of the reports may move to another thread.
     const totals = reports.map((side) => side.map((report) => new Uint8Array(report.totals)));
-    if (!isSettled && reports.flat().every(isWhole))
+    if (!mergesReports && reports.flat().every(isWhole))
       return { trees: reports.map((side) => side.map(({ tree }) => tree)), totals };
-    const { totals: _, ...rest } = question;
+    const { totals: _, ...rest } = parameters;
     const maxTiedNodes =
-      question.maxNodes + Math.max(MIN_LEAF_NODES, question.dropsTies ? 0 : roundNodesOf(this.#frontend));
+      parameters.maxNodes + Math.max(MIN_LEAF_NODES, parameters.dropsTies ? 0 : roundNodesOf(this.#frontend));
     for (let asked = rest; ; reports = await this.round(asked)) {
-      const result = await this.#frontend.merger.settle(
+      const result = await this.#frontend.merger.mergeRound(
         { ...asked, sides: reports, maxTiedNodes },
         this.#call,
       );
       if ("trees" in result) return { trees: result.trees.map((tree) => [tree]), totals };
-      asked = { ...rest, pins: result.pins };
+      asked = { ...rest, candidates: result.candidates };
     }
   }
 }

@@ -7,7 +7,7 @@ import { selectsIds } from "../../plan/query-scope.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";
 import { UNREGISTERED_WARNING } from "../../query-warnings.ts";
 import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
-import { weightingOf } from "../usage/weighting.ts";
+import { prorationOf } from "../usage/proration.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";
@@ -32,14 +32,14 @@ export async function getGroupTotals(
   // Sampling at ingestion strips some profiles of their stack traces, and keeps their totals.
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   // Except in a lookup by ID, a profile counts by the share of its duration within the range.
-  const weighting = selectsIds(selector) ? undefined : weightingOf(range);
-  const aggregation = weighting && isGauge(request.profileTypeId) ? "allInstances" : "sum";
+  const proration = selectsIds(selector) ? undefined : prorationOf(range);
+  const aggregation = proration && isGauge(request.profileTypeId) ? "allInstances" : "sum";
   const step = { originMs: range.endMs, stepMs: range.endMs + 1 - range.startMs, aggregation } as const;
   const reports = await frontend.executor.run(
     {
       tenants: call.tenants,
       range,
-      weighting,
+      proration,
       matchers: includeStrippedProfiles ? matchers : [...matchers, HAS_STACK_TRACES],
       sections: selector ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },

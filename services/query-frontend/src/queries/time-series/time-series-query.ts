@@ -11,7 +11,7 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount } from "../../request/query-step.ts";
 import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
-import { sampleTolerance, type Tolerance, type Weighting } from "../../plan/query-scope.ts";
+import { allowSubsamples, type AllowedDownsampling, type Proration } from "../../plan/query-scope.ts";
 
 /**
  * The maximum number of `group_by` labels. We limit them because each label has to be looked up in
@@ -65,16 +65,16 @@ export async function fetchTimeSeries(
   // Sampling at ingestion strips some profiles of their stack traces, and keeps their totals.
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   const readsSamples = callSite.length > 0 || frameFilter !== undefined || exemplars === "span";
-  const weighting = query.spreads ? stepsOf(query) : undefined;
+  const proration = query.spreads ? stepsOf(query) : undefined;
   const reports = await frontend.executor.run(
     {
       tenants: call.tenants,
       range: { startMs: range.startMs - stepMs, endMs: range.endMs },
-      weighting,
+      proration,
       marginMs: query.marginMs,
       keepsRows: aggregation === "perInstance" || aggregation === "allInstances",
       matchers: includeStrippedProfiles ? matchers : [...matchers, HAS_STACK_TRACES],
-      tolerance: toleranceOf(query),
+      allowedDownsampling: allowedDownsamplingOf(query),
       sections: readsSamples ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
     },
     (leafCount) => ({
@@ -119,7 +119,7 @@ export function distinctGroupLabels(names: readonly string[]): string[] {
  * Grafana's round timestamps, a profile that begins there would leave a sliver in the step before.
  * For rates, we therefore let steps end at their timestamp, unless the next millisecond is round.
  */
-function stepsOf({ range, stepMs, aggregation }: TimeSeriesQuery): Weighting {
+function stepsOf({ range, stepMs, aggregation }: TimeSeriesQuery): Proration {
   const includesEnd = aggregation === "sum" && (range.startMs + 1) % 1000 !== 0;
   const shiftMs = includesEnd ? 0 : 1;
   return {
@@ -131,7 +131,7 @@ function stepsOf({ range, stepMs, aggregation }: TimeSeriesQuery): Weighting {
 }
 
 /** Says which downsampled data can answer the query, or returns undefined if none can. */
-function toleranceOf(query: TimeSeriesQuery): Tolerance | undefined {
+function allowedDownsamplingOf(query: TimeSeriesQuery): AllowedDownsampling | undefined {
   const { range, stepMs, exemplars, callSite, frameFilter, aggregation, spreads } = query;
   if (exemplars) return undefined;
   // A step ends at a full hour in Grafana, and a millisecond before it in our own charts.
@@ -141,7 +141,7 @@ function toleranceOf(query: TimeSeriesQuery): Tolerance | undefined {
   // do.
   const isMean = aggregation === "average" || aggregation === "perInstance";
   if (callSite.length > 0 || frameFilter)
-    return isMean ? undefined : sampleTolerance(undefined, { hours, steps, maxSeries: query.limit });
+    return isMean ? undefined : allowSubsamples(undefined, { hours, steps, maxSeries: query.limit });
   // Sums by minute don't tell instances apart, and finding that out would take a whole read.
   const names = new Set([...query.groupBy, ...query.matchers.map(({ name }) => name)]);
   const minutes = stepMs >= MINUTE_MS && !INSTANCE_LABELS.some((name) => names.has(name));

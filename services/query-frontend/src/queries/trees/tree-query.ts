@@ -19,7 +19,7 @@ const MIN_FRAME_SAMPLES = 200;
  */
 const MAX_FOLDED_SHARE = 0.015;
 /** Even on a small budget, a frame with 1% should have enough samples. */
-const DIFF_TOLERANCE = { minRetainedCount: 100 * MIN_FRAME_SAMPLES };
+const DIFF_DOWNSAMPLING = { minRetainedCount: 100 * MIN_FRAME_SAMPLES };
 
 export interface TreeQuery extends TreeSelection {
   /** The maximum number of nodes in the final result, or 0 for no limit. */
@@ -59,7 +59,7 @@ export async function fetchFlameGraph(
   });
   if ("trees" in result)
     return frontend.merger.run("flameGraph", { trees: result.trees[0]!, maxNodes, format }, call);
-  if (result.isCut) call.warnings.add(OVERFLOW_WARNING);
+  if (result.isClamped) call.warnings.add(OVERFLOW_WARNING);
   return result.bytes;
 }
 
@@ -69,7 +69,7 @@ export async function fetchDiffTrees(
   query: { readonly sides: readonly [TreeSelection, TreeSelection]; readonly maxNodes: number },
   call: MergeCall,
 ): Promise<Record<"left" | "right", readonly Uint8Array[]> & { minTotals: MinTotals }> {
-  return readTrees(frontend, { ...query, tolerance: DIFF_TOLERANCE }, call, async (reader) => {
+  return readTrees(frontend, { ...query, allowedDownsampling: DIFF_DOWNSAMPLING }, call, async (reader) => {
     const { trees } = await reader.top({ maxNodes: query.maxNodes });
     const minTotals = minTotalsOf(reader.plans.map(({ estimates }) => joinEstimates(estimates)));
     return { left: trees[0]!, right: trees[1]!, minTotals };

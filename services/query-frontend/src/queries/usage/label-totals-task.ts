@@ -8,7 +8,7 @@ import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { filteredSelection } from "../../request/sample-filter.ts";
 import { labelMatchers, parseProfileType, PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
-import { fetchRateDuration, withTimeWeights } from "./weighting.ts";
+import { fetchRateDuration, withProration } from "./proration.ts";
 import { fetchUsage, halfOpenRange } from "./usage-query.ts";
 
 const DEFAULT_MAX_VALUES = 100;
@@ -36,14 +36,14 @@ export async function fetchLabelTotalsTask(
   const ofType = { name: PROFILE_TYPE_LABEL, type: MatchType.EQUAL, value: profileTypeId };
   const [usage, timeSeries, rateDuration] = await Promise.all([
     // Each profile counts by the share of its duration that lies in the range.
-    fetchUsage(frontend, withTimeWeights(frontend, query), call),
+    fetchUsage(frontend, withProration(frontend, query), call),
     // Over long ranges, tallies come from sums by hour, because sums by minute lack some labels.
     // The mean of a gauge, such as the live heap, needs finer steps to agree with its chart, so we
     // fetch that type again without tallies.
     isGauge(profileTypeId)
       ? fetchUsage(
           frontend,
-          withTimeWeights(frontend, { ...query, matchers: [...query.matchers, ofType], talliedType: "" }),
+          withProration(frontend, { ...query, matchers: [...query.matchers, ofType], talliedType: "" }),
           call,
         )
       : undefined,

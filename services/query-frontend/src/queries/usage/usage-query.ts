@@ -8,9 +8,9 @@ import type { SampleSelector } from "../../request/sample-filter.ts";
 import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
 import { queriedRange, type RequestedTimes, type QueryRange } from "../../request/time-range.ts";
 import type { UsageReports } from "../../merge/usage/decode-usage.ts";
-import { type QueryScope, selectsIds, type Tolerance } from "../../plan/query-scope.ts";
+import { type QueryScope, selectsIds, type AllowedDownsampling } from "../../plan/query-scope.ts";
 
-export interface UsageQuery extends Pick<QueryScope, "weighting" | "wholeSums"> {
+export interface UsageQuery extends Pick<QueryScope, "proration" | "wholeSums"> {
   /** Undefined if there is nothing to read. */
   readonly range: QueryRange | undefined;
   readonly matchers: readonly Matcher[];
@@ -57,7 +57,7 @@ export async function fetchUsage(
     groupBy = [],
     talliedType = "",
     selector,
-    weighting,
+    proration,
     wholeSums = false,
     byInstance = false,
   } = query;
@@ -71,10 +71,10 @@ export async function fetchUsage(
       range,
       matchers,
       sections: sectionsFor(selector),
-      weighting,
+      proration,
       wholeSums,
       ...(byInstance && { maxLeaves: MAX_INSTANCE_LEAVES }),
-      tolerance: toleranceOf(query, grid),
+      allowedDownsampling: allowedDownsamplingOf(query, grid),
     },
     {
       case: "usage",
@@ -83,7 +83,7 @@ export async function fetchUsage(
     call,
   );
   const encoded = reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : []));
-  return { reports: encoded, grid, gaugeUnitMs: weighting?.gaugeUnitMs };
+  return { reports: encoded, grid, gaugeUnitMs: proration?.gaugeUnitMs };
 }
 
 /** Returns a grid with a single step, for callers that need only totals, times and intervals. */
@@ -99,14 +99,14 @@ export function gridOver(
 }
 
 /** Says which downsampled data can answer the query, or returns undefined if none can. */
-function toleranceOf(
-  { selector, byInstance, countsValues, talliedType, weighting, grid: given }: UsageQuery,
+function allowedDownsamplingOf(
+  { selector, byInstance, countsValues, talliedType, proration, grid: given }: UsageQuery,
   { stepMs, stepCount }: TimeGrid,
-): Tolerance | undefined {
+): AllowedDownsampling | undefined {
   if (countsValues || byInstance || selectsIds(selector) || sectionsFor(selector) === SAMPLE_SECTIONS)
     return undefined;
   // The mean of a chart needs as much detail as the chart.
-  if (weighting && stepCount > 1 && stepCount * stepMs < MAX_CHART_STEPS * MINUTE_MS) return undefined;
+  if (proration && stepCount > 1 && stepCount * stepMs < MAX_CHART_STEPS * MINUTE_MS) return undefined;
   // The default steps serve to find pauses. Sums of hours hide short ones, and are a last resort.
   if (!given && stepMs < HOUR_MS) return { reads: "totals", minutes: !talliedType, hours: true };
   return { reads: "totals", minutes: !talliedType, hours: stepMs >= HOUR_MS, exactShare: 1 / 16 };

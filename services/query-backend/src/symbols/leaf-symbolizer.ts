@@ -3,15 +3,15 @@ import { create } from "@bufbuild/protobuf";
 import { symbolize, type SymbolIndex } from "@hearth/elf";
 import { ResourceExhaustedError } from "@hearth/errors";
 import type { BuildLocation } from "@hearth/object-store";
-import { NamingUsageSchema, type NamingUsage } from "@hearth/proto/hearth/query/v1";
+import { SymbolizationUsageSchema, type SymbolizationUsage } from "@hearth/proto/hearth/query/v1";
 import { deadline, mapAhead, throwIfAborted, type Clock } from "@hearth/runtime";
 import type { Symbols } from "@hearth/symbols";
 import type { IndexLocation } from "@hearth/tenant-store/debug-files";
-import { unnamedBinaries, type FrameNamer, type FrameNaming } from "../leaf/fetch/frame-naming.ts";
+import { unnamedBinaries, type Symbolizer, type Symbolization } from "../leaf/fetch/symbolizer.ts";
 import { FRESH_MS, type IndexCatalog } from "./index-catalog.ts";
-import { noteIndex } from "./naming-usage.ts";
+import { noteIndex } from "./symbolization-usage.ts";
 
-export interface LeafNamerSettings {
+export interface LeafSymbolizerSettings {
   /** The tenants that want names, with their limits on the unnamed locations of a dataset. */
   readonly maxLocations: ReadonlyMap<string, number>;
   /** When tenants were deleted. Their earlier files name nothing, although they may still exist. */
@@ -33,40 +33,40 @@ const KEPT = "some native frames show addresses";
  * Names native frames for one leaf (a backend's share of a query) from the indexes of uploaded
  * debug files. It looks each binary up once, so all datasets get the same index.
  */
-export class LeafNamer implements FrameNamer {
+export class LeafSymbolizer implements Symbolizer {
   readonly warnings = new Set<string>();
-  readonly #settings: LeafNamerSettings;
+  readonly #settings: LeafSymbolizerSettings;
   readonly #catalog: IndexCatalog;
   readonly #clock: Clock;
   readonly #buildIds = new Map<string, Promise<ReadonlySet<string> | undefined>>();
   readonly #indexes = new Map<string, Promise<Index | undefined>>();
-  readonly #namings = new Map<string, Promise<FrameNaming | undefined>>();
-  readonly #usage = create(NamingUsageSchema);
+  readonly #symbolizations = new Map<string, Promise<Symbolization | undefined>>();
+  readonly #usage = create(SymbolizationUsageSchema);
   #waitUntilMs: number | undefined;
   #timeout: unknown;
 
-  constructor(settings: LeafNamerSettings, catalog: IndexCatalog, clock: Clock) {
+  constructor(settings: LeafSymbolizerSettings, catalog: IndexCatalog, clock: Clock) {
     this.#settings = settings;
     this.#catalog = catalog;
     this.#clock = clock;
   }
 
   /** Undefined if the leaf had no frames to name. */
-  get usage(): NamingUsage | undefined {
-    return this.#namings.size > 0 ? this.#usage : undefined;
+  get usage(): SymbolizationUsage | undefined {
+    return this.#symbolizations.size > 0 ? this.#usage : undefined;
   }
 
   isEnabled(tenant: string): boolean {
     return this.#settings.maxLocations.has(tenant);
   }
 
-  namingFor(
+  symbolizationFor(
     tenant: string,
     buildIds: readonly string[],
     signal: AbortSignal,
-  ): Promise<FrameNaming | undefined> {
-    return once(this.#namings, `${tenant}/${buildIds.join()}`, () =>
-      this.#findNaming(tenant, buildIds, signal),
+  ): Promise<Symbolization | undefined> {
+    return once(this.#symbolizations, `${tenant}/${buildIds.join()}`, () =>
+      this.#findSymbolization(tenant, buildIds, signal),
     );
   }
 
@@ -78,11 +78,11 @@ export class LeafNamer implements FrameNamer {
     );
   }
 
-  async #findNaming(
+  async #findSymbolization(
     tenant: string,
     buildIds: readonly string[],
     signal: AbortSignal,
-  ): Promise<FrameNaming | undefined> {
+  ): Promise<Symbolization | undefined> {
     const stored = await once(this.#buildIds, tenant, () =>
       this.#orWarn((stop) => this.#catalog.buildIds(tenant, stop), signal),
     );

@@ -1,16 +1,16 @@
-import type { ShownSum } from "@hearth/proto/hearth/query/v1";
+import type { MatchedSum } from "@hearth/proto/hearth/query/v1";
 import type { Stepwise } from "@hearth/runtime";
 
 /**
  * An estimate is a result from a subset of the samples. These values tell how much of it remains
  * after filters by function and grouping, which determines its margin of error.
  */
-export interface ShownValues {
+export interface MatchedTotals {
   readonly isChart: boolean;
   /** The total of a graph, or the average point of a chart's smallest series. It may be 0. */
-  readonly least: number;
+  readonly smallest: number;
   /** The same without the series that have no retained samples, or 0 if none has any. */
-  readonly leastFound: number;
+  readonly smallestNonZero: number;
 }
 
 /**
@@ -18,11 +18,11 @@ export interface ShownValues {
  *
  * @param maxSeries - how many of the largest series the result keeps, or 0 for all.
  */
-export function* shownValuesOf(
-  leaves: readonly (readonly ShownSum[])[],
+export function* matchedTotalsOf(
+  leaves: readonly (readonly MatchedSum[])[],
   maxSeries = 0,
-): Stepwise<ShownValues | undefined> {
-  const byKey = new Map<number, Omit<ShownSum, "$typeName" | "key">>();
+): Stepwise<MatchedTotals | undefined> {
+  const byKey = new Map<number, Omit<MatchedSum, "$typeName" | "key">>();
   for (const sums of leaves) {
     for (const sum of sums) {
       const known = byKey.get(sum.key) ?? { ...sum, total: 0, rowCount: 0 };
@@ -45,7 +45,7 @@ export function* shownValuesOf(
   ).sort();
   return {
     isChart: kept[0]!.rowCount > 0,
-    least: values[0]!,
-    leastFound: values.find((value) => value > 0) ?? 0,
+    smallest: values[0]!,
+    smallestNonZero: values.find((value) => value > 0) ?? 0,
   };
 }

@@ -3,7 +3,7 @@ import { untilAborted } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
-import { WatchedReads } from "./watched-reads.ts";
+import { StallDetector } from "./stall-detector.ts";
 
 it.each([
   {
@@ -12,11 +12,11 @@ it.each([
     want: "object storage failed to respond to reads for 29500 ms; retry",
   },
   { name: "does not blame a bucket that serves a long query", readMs: 1000, want: "timeout" },
-])("WatchedReads $name", async ({ readMs, want }) => {
+])("StallDetector $name", async ({ readMs, want }) => {
   const clock = new ManualClock();
   const getRange = (_key: string, _range: unknown, signal: AbortSignal) =>
     clock.sleep(readMs, signal).then(() => new Uint8Array(1));
-  const reads = new WatchedReads(Object.assign(new MemoryObjectStore({ clock }), { getRange }), clock);
+  const reads = new StallDetector(Object.assign(new MemoryObjectStore({ clock }), { getRange }), clock);
   const caller = new AbortController();
   const query = async (signal: AbortSignal): Promise<never> => {
     for (;;) await untilAborted(reads.getRange("key", { offset: 0, length: 1 }, signal), signal);

@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import { create } from "@bufbuild/protobuf";
 import { LabelSetTable } from "@hearth/labels/sets";
-import { type ShownSum, ShownSumSchema, type TimeSeriesQuery } from "@hearth/proto/hearth/query/v1";
+import { type MatchedSum, MatchedSumSchema, type TimeSeriesQuery } from "@hearth/proto/hearth/query/v1";
 import type { Selection } from "../../leaf/selection.ts";
 import { stepsOf, timeBucket } from "./points.ts";
 
@@ -29,7 +29,7 @@ interface Group {
  * of a chart, which determines its margin of error. The chart's points cannot tell that: they may
  * be weighted by time, and a series without retained samples has none.
  */
-export class ShownSeries {
+export class MatchedSeries {
   readonly #query: TimeSeriesQuery;
   readonly #isFiltered: boolean;
   readonly #labelSets = new LabelSetTable();
@@ -57,7 +57,7 @@ export class ShownSeries {
     }
   }
 
-  report(): ShownSum[] {
+  report(): MatchedSum[] {
     const all = [...this.#groups].flatMap(([number, group]) => {
       // Without a filter, the sum of all samples is exact.
       const estimated = this.#isFiltered ? group.totals : group.totals.slice(0, -1);
@@ -66,7 +66,7 @@ export class ShownSeries {
     const largest = all.sort((a, b) => b.total - a.total).slice(0, MAX_SERIES);
     const steps = stepsOf(this.#query);
     return largest.map(({ number, group, total, position }) =>
-      create(ShownSumSchema, {
+      create(MatchedSumSchema, {
         total,
         key: crc32(JSON.stringify([this.#labelSets.labelsOf(number), position])),
         firstBucket: timeBucket(group.firstMs, steps),

@@ -9,7 +9,7 @@ const MARGIN_MS = 500;
  * Tells a bucket that hangs from a query that is too large. Both would end in the caller's timeout,
  * whose message advises a smaller query.
  */
-export class WatchedReads implements BucketReader {
+export class StallDetector implements BucketReader {
   readonly #store: BucketReader;
   readonly #clock: Clock;
   #pendingCount = 0;

@@ -1,25 +1,25 @@
 /**
- * A page is a Parquet row group of samples. We call its entries lines, because a "row" is what one
- * profile has for one series. Several rows can share lines. The sample types of a profile usually
- * have the same stack traces, and often their values are multiples of each other: 3 samples at 10
- * ms each are 30 ms of CPU time. So values are divided by the row's unit, their greatest common
- * divisor. A row that then equals an earlier one takes no lines. If only its values differ, its
+ * A page is a Parquet row group of samples. A row (what one profile has for one series) takes a
+ * range of the page's entries, and several rows can share one. The sample types of a profile
+ * usually have the same stack traces, and often their values are multiples of each other: 3 samples
+ * at 10 ms each are 30 ms of CPU time. So values are divided by their row's greatest common
+ * divisor. A row that then equals an earlier one takes no entries. If only its values differ, its
  * other columns hold zeros.
  */
 import { ExactSums, grown, type Memory } from "@hearth/columns";
 import { SampleOrder, type SampleColumns } from "@hearth/profile";
 import { finish, mix } from "@hearth/symbols";
 
-/** The lines of a page at which a row's stack traces and its values start. */
-export interface RowPlace {
-  readonly stackLine: number;
-  readonly valueLine: number;
-  readonly unit: number;
+/** The indexes in a page at which a row's stack traces and its values start. */
+export interface RowPosition {
+  readonly stackIndex: number;
+  readonly valueIndex: number;
+  readonly divisor: number;
   readonly count: number;
 }
 
-/** Collects the lines of one page after another, in the same buffers. */
-export class PageLines {
+/** Collects the entries of one page after another, in the same buffers. */
+export class PageBuilder {
   /** Entry 0 is the sum of the values that were stored for the latest row. */
   readonly total: ExactSums;
   /** The order in which the samples of the latest row were stored. */
@@ -27,7 +27,7 @@ export class PageLines {
   readonly #memory: Memory;
   readonly #sorter: SampleOrder;
   /** Earlier rows, by the hash of their stack traces. A collision only prevents sharing. */
-  readonly #known = new Map<number, RowPlace>();
+  readonly #known = new Map<number, RowPosition>();
   #count = 0;
   #delta: Uint32Array;
   #low: Float64Array;
@@ -45,34 +45,34 @@ export class PageLines {
   }
 
   /** Adds the samples `[first, end)` as a row, sorted by stack trace. */
-  add(samples: SampleColumns, first: number, end: number): RowPlace {
-    const [line, count] = [this.#count, end - first];
-    this.#reserve(line + count, samples);
+  add(samples: SampleColumns, first: number, end: number): RowPosition {
+    const [start, count] = [this.#count, end - first];
+    this.#reserve(start + count, samples);
     const order = (this.order = this.#sorter.of(samples.stacktrace.subarray(first, end)));
     const hash = this.#putStacks(samples, first, order);
-    const unit = this.#putValues(samples, first, order);
-    const own = { stackLine: line, valueLine: line, unit, count };
+    const divisor = this.#putValues(samples, first, order);
+    const own = { stackIndex: start, valueIndex: start, divisor, count };
     const other = this.#known.get(hash);
     if (other?.count !== count || !this.#hasStacksOf(other)) {
       this.#known.set(hash, own);
       this.#count += count;
       return own;
     }
-    this.#delta.fill(0, line, line + count);
-    this.#spanId?.fill(0, line * 8, (line + count) * 8);
-    this.#traceId?.fill(0, line * 16, (line + count) * 16);
+    this.#delta.fill(0, start, start + count);
+    this.#spanId?.fill(0, start * 8, (start + count) * 8);
+    this.#traceId?.fill(0, start * 16, (start + count) * 16);
     if (this.#repeats(this.#low, other) && this.#repeats(this.#high, other)) {
-      this.#high?.fill(0, line, line + count);
-      return { ...other, unit };
+      this.#high?.fill(0, start, start + count);
+      return { ...other, divisor };
     }
     this.#count += count;
-    return { ...own, stackLine: other.stackLine };
+    return { ...own, stackIndex: other.stackIndex };
   }
 
-  /** Ends the page and returns its lines, which are valid until the next row is added. */
-  take(): SampleColumns {
+  /** Ends the page and returns its entries, which are valid until the next row is added. */
+  drain(): SampleColumns {
     const count = this.#count;
-    const lines = {
+    const entries = {
       count,
       stacktrace: this.#delta.subarray(0, count),
       value: { low: this.#low.subarray(0, count), high: unlessZero(this.#high?.subarray(0, count)) },
@@ -82,7 +82,7 @@ export class PageLines {
     this.#count = 0;
     this.#high = this.#spanId = this.#traceId = undefined;
     this.#known.clear();
-    return lines;
+    return entries;
   }
 
   #reserve(count: number, { value, spanId, traceId }: SampleColumns): void {
@@ -94,39 +94,39 @@ export class PageLines {
     if (this.#traceId ?? traceId) this.#traceId = grown(this.#traceId ?? new Uint8Array(), length * 16);
   }
 
-  /** Writes a row's stack traces, spans and traces after the last line, and returns their hash. */
+  /** Writes a row's stack traces, spans and traces after the last entry, and returns their hash. */
   #putStacks({ stacktrace, spanId, traceId }: SampleColumns, first: number, order: Uint32Array): number {
     const delta = this.#delta;
-    const line = this.#count;
+    const start = this.#count;
     let hash = order.length;
     for (let i = 0, last = 0; i < order.length; i++) {
       const stack = stacktrace[first + order[i]!]!;
-      delta[line + i] = stack - last;
+      delta[start + i] = stack - last;
       hash = mix(hash, (last = stack));
     }
-    if (spanId) hash ^= putIds(spanId.subarray(first * 8), this.#spanId!.subarray(line * 8), order, 8);
-    if (traceId) hash ^= putIds(traceId.subarray(first * 16), this.#traceId!.subarray(line * 16), order, 16);
+    if (spanId) hash ^= putIds(spanId.subarray(first * 8), this.#spanId!.subarray(start * 8), order, 8);
+    if (traceId) hash ^= putIds(traceId.subarray(first * 16), this.#traceId!.subarray(start * 16), order, 16);
     // Maps are fastest with small integers as keys.
     return finish(hash) >> 2;
   }
 
-  /** Writes a row's values after the last line, and returns the unit by which they are divided. */
+  /** Writes a row's values after the last entry, and returns their common divisor. */
   #putValues({ value: { low, high } }: SampleColumns, first: number, order: Uint32Array): number {
     const { total } = this;
     const to = this.#low;
-    const line = this.#count;
+    const start = this.#count;
     const end = first + order.length;
     const large = unlessZero(high?.subarray(first, end));
-    const unit = large ? 1 : greatestDivisor(low, first, end);
+    const divisor = large ? 1 : greatestDivisor(low, first, end);
     total.clear(0);
     for (let i = 0; i < order.length; i++) {
-      const quotient = (to[line + i] = low[first + order[i]!]! / unit);
-      total.add(0, quotient * unit, large ? (this.#high![line + i] = large[order[i]!]!) : 0);
+      const quotient = (to[start + i] = low[first + order[i]!]! / divisor);
+      total.add(0, quotient * divisor, large ? (this.#high![start + i] = large[order[i]!]!) : 0);
     }
-    return unit;
+    return divisor;
   }
 
-  #hasStacksOf(other: RowPlace): boolean {
+  #hasStacksOf(other: RowPosition): boolean {
     return (
       this.#repeats(this.#delta, other) &&
       this.#repeats(this.#spanId, other, 8) &&
@@ -134,11 +134,11 @@ export class PageLines {
     );
   }
 
-  /** Returns whether the entries after the last line equal those of an earlier row. */
-  #repeats(column: Column | undefined, { stackLine, count }: RowPlace, width = 1): boolean {
+  /** Returns whether the entries of the row being added equal those of an earlier row. */
+  #repeats(column: Column | undefined, { stackIndex, count }: RowPosition, width = 1): boolean {
     if (!column) return true;
-    const end = (stackLine + count) * width;
-    for (let i = stackLine * width, j = this.#count * width; i < end; i++, j++)
+    const end = (stackIndex + count) * width;
+    for (let i = stackIndex * width, j = this.#count * width; i < end; i++, j++)
       if (column[i] !== column[j]) return false;
     return true;
   }
@@ -161,13 +161,14 @@ function putIds(from: Uint8Array, to: Uint8Array, order: Uint32Array, width: num
 }
 
 function greatestDivisor(values: Float64Array, first: number, end: number): number {
-  let unit = 0;
-  for (let i = first; i < end && unit !== 1; i++) {
+  let divisor = 0;
+  for (let i = first; i < end && divisor !== 1; i++) {
     const value = values[i]!;
     // If both numbers are integers below 2^52, a fractional quotient is never rounded to a whole.
-    if (value !== unit && !Number.isInteger(value / unit)) unit = greatestCommonDivisor(value, unit);
+    if (value !== divisor && !Number.isInteger(value / divisor))
+      divisor = greatestCommonDivisor(value, divisor);
   }
-  return Math.max(1, unit);
+  return Math.max(1, divisor);
 }
 
 function greatestCommonDivisor(a: number, b: number): number {

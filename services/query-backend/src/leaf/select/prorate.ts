@@ -1,16 +1,16 @@
 /*
- * A weighting counts a profile by the share of its time interval that lies in the query's range. A
- * gauge, such as the live heap, is also multiplied by its hold: the time until its next profile is
- * due. See docs/concepts/charts.md.
+ * Proration counts a profile by the share of its time interval that lies in the query's range. A
+ * gauge, such as the live heap, is also multiplied by its duration, the time until its next profile
+ * is due. See docs/concepts/charts.md.
  */
 import { seedOf, type TimeSpan } from "@hearth/block";
 import { LARGEST_HIGH, WORD } from "@hearth/columns";
 import type { Intervals } from "@hearth/profile";
-import type { Weighting } from "@hearth/proto/hearth/query/v1";
+import type { Proration } from "@hearth/proto/hearth/query/v1";
 import type { Selection } from "../selection.ts";
 
-/** Reads which part of each row's interval counts. Like `Intervals`, it is a cursor. */
-export class CountedTime implements TimeSpan {
+/** Finds the part of a row's interval that lies in the range. `at` moves it to another row. */
+export class ProratedInterval implements TimeSpan {
   /** The row counts in `[startMs, endMs)`, or not at all if that is empty. */
   startMs = NaN;
   endMs = NaN;
@@ -19,37 +19,37 @@ export class CountedTime implements TimeSpan {
   /** The factor for the row's values and for its number of profiles. */
   weight = NaN;
   readonly intervals: Intervals;
-  readonly #weighting: Weighting | undefined;
+  readonly #proration: Proration | undefined;
 
-  /** Without a weighting, every row counts whole. */
-  constructor(intervals: Intervals, weighting: Weighting | undefined) {
+  /** Without proration, every row counts whole. */
+  constructor(intervals: Intervals, proration: Proration | undefined) {
     this.intervals = intervals;
-    this.#weighting = weighting;
+    this.#proration = proration;
   }
 
   at(row: number): this {
     const { startMs, endMs, effectiveDurationMs, isGauge } = this.intervals.at(row);
-    const weighting = this.#weighting;
-    const range = weighting ?? this.intervals;
-    const shiftMs = effectiveDurationMs === 0 && weighting?.includesEnd ? 1 : 0;
-    const isUnfinished = !isGauge && startMs < range.endMs && endMs > (weighting?.nowMs ?? Infinity);
+    const proration = this.#proration;
+    const range = proration ?? this.intervals;
+    const shiftMs = effectiveDurationMs === 0 && proration?.includesEnd ? 1 : 0;
+    const isUnfinished = !isGauge && startMs < range.endMs && endMs > (proration?.nowMs ?? Infinity);
     this.startMs = Math.max(startMs - shiftMs, range.startMs);
     this.endMs = isUnfinished ? endMs : Math.min(endMs - shiftMs, range.endMs);
-    this.firstMs = Math.max(this.intervals.firstMs, weighting?.startMs ?? -Infinity);
+    this.firstMs = Math.max(this.intervals.firstMs, proration?.startMs ?? -Infinity);
     const share = Math.max(0, this.endMs - this.startMs) / (endMs - startMs);
-    this.weight = weighting && isGauge ? (share * effectiveDurationMs) / weighting.gaugeUnitMs : share;
+    this.weight = proration && isGauge ? (share * effectiveDurationMs) / proration.gaugeUnitMs : share;
     return this;
   }
 }
 
-/** Returns the selected rows that reach into the weighted range, and their weights. */
-export function weighRows(
+/** Returns the selected rows that reach into the prorated range, and their weights. */
+export function prorateRows(
   selection: Selection,
   intervals: Intervals,
-  weighting: Weighting,
+  proration: Proration,
 ): Pick<Selection, "selected" | "weights"> {
   const { rows, selected: candidates } = selection;
-  const counted = new CountedTime(intervals, weighting);
+  const counted = new ProratedInterval(intervals, proration);
   const selected = new Uint32Array(candidates.length);
   let weights: Float64Array | undefined;
   let count = 0;
@@ -57,7 +57,7 @@ export function weighRows(
     const row = candidates[i]!;
     const { weight } = counted.at(row);
     // A profile that begins at the end of a chart can still be the exemplar of its last point.
-    if (weight === 0 && !(weighting.includesEnd && intervals.startMs === weighting.endMs)) continue;
+    if (weight === 0 && !(proration.includesEnd && intervals.startMs === proration.endMs)) continue;
     selected[count++] = row;
     if (weight !== 1) (weights ??= new Float64Array(rows!.count).fill(1))[row] = weight;
   }
@@ -69,7 +69,7 @@ export function weighRows(
  * they are rounded at random, but alike in every query. Half of a profile then keeps half of its
  * stacks with the value 1, instead of all or none.
  */
-export function weighSamples(page: Selection): Selection {
+export function prorateSamples(page: Selection): Selection {
   const { rows, samples, selected, weights } = page;
   if (!rows || !samples || !weights || selected.every((row) => weights[row] === 1)) return page;
   const low = samples.value.low.slice();

@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { ExplanationSchema, type PlanExplanation, PlanExplanationSchema } from "@hearth/proto/hearth/v1";
 import type { Clock } from "@hearth/runtime";
 
-import type { ShownValues } from "./shown-values.ts";
+import type { MatchedTotals } from "./matched-totals.ts";
 
 export const EXPLANATION_HEADER = "x-hearth-explanation";
 
@@ -17,7 +17,7 @@ const MAX_ID_LENGTH = 64;
  * While the call runs, it collects what the client is told: the progress, the plans and the margin
  * of error of an estimate (a result from a subset of the samples).
  */
-export class CallReading {
+export class ClientQuery {
   readonly wantsExact: boolean;
   /** The ID under which the client asks for the progress, or an empty string. */
   readonly id: string;
@@ -47,11 +47,11 @@ export class CallReading {
     return this.#estimate && { ...this.#estimate, errorPercent: this.#stated!.percent };
   }
 
-  noteEstimate(next: Estimate, shown?: ShownValues): void {
+  noteEstimate(next: Estimate, matched?: MatchedTotals): void {
     if (next.total === 0 || next.samplingInterval === 0) return;
     const { samplingInterval = 0, total = 1 } = this.#estimate ?? {};
     if (next.samplingInterval / next.total > samplingInterval / total) this.#estimate = next;
-    const stated = statedErrorOf(next, shown);
+    const stated = statedErrorOf(next, matched);
     if (stated.percent > (this.#stated?.percent ?? 0)) this.#stated = stated;
   }
 
@@ -90,15 +90,18 @@ interface StatedError {
   readonly percent: number;
 }
 
-function statedErrorOf({ samplingInterval, total }: Estimate, shown: ShownValues | undefined): StatedError {
+function statedErrorOf(
+  { samplingInterval, total }: Estimate,
+  matched: MatchedTotals | undefined,
+): StatedError {
   const percentOf = (value: number): number =>
     Math.ceil((1000 * errorOf(value, samplingInterval)) / value) / 10;
-  const value = shown?.leastFound ?? total;
+  const value = matched?.smallestNonZero ?? total;
   if (value === 0)
     return { claim: "none of them passed the filter, so the result may be off by", percent: 100 };
-  if (shown?.isChart)
+  if (matched?.isChart)
     return { claim: "an average point of the smallest series is within", percent: percentOf(value) };
-  const whole = shown ? `the selected stacks is within ${percentOf(value)}%` : "all stacks is exact";
+  const whole = matched ? `the selected stacks is within ${percentOf(value)}%` : "all stacks is exact";
   return {
     claim: `the total of ${whole}, and a value with 1% of it is within`,
     percent: percentOf(value / 100),

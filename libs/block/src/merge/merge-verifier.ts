@@ -17,11 +17,11 @@ interface Tally {
  * Verifies that a merge neither loses nor invents data. A mistake would be permanent, because the
  * source blocks are removed afterwards.
  *
- * The ledger tallies the input rows that the merge keeps and compares them with the output. The row
- * count, sample count and sums must match exactly for every series, and therefore for every profile
- * type. The writer checks in turn that the values of each row add up to its total.
+ * It tallies the input rows that the merge keeps and compares them with the output. The row count,
+ * sample count and sums must match exactly for every series, and therefore for every profile type.
+ * The writer checks in turn that the values of each row add up to its total.
  */
-export class ConservationLedger {
+export class MergeVerifier {
   readonly #kept = new Map<string, Tally>();
   #rowsIn = 0;
   #rowsKept = 0;

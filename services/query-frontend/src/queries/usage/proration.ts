@@ -1,4 +1,7 @@
-/* Says how Hearth's own views count the profiles of a range. See docs/concepts/charts.md. */
+/*
+ * Hearth's own views prorate profiles: one that lies half in a range counts half. See
+ * docs/concepts/charts.md.
+ */
 import {
   GAUGE_UNIT_MS,
   gaugeUnitOf,
@@ -14,7 +17,7 @@ import { QueryWarnings } from "../../query-warnings.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import { decodeUsage } from "../../merge/usage/decode-usage.ts";
 import { TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
-import { selectsIds, type Weighting } from "../../plan/query-scope.ts";
+import { selectsIds, type Proration } from "../../plan/query-scope.ts";
 import { queryError } from "../../query-errors.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import type { QueryRange } from "../../request/time-range.ts";
@@ -27,39 +30,39 @@ const PRESENT_MS = 60_000;
 type RateDuration = Record<"ratesFromMs" | "divisorMs", number>;
 
 /** Counts the part of each profile that lies in the range. */
-export function weightingOf({ startMs, endMs }: QueryRange): Weighting {
+export function prorationOf({ startMs, endMs }: QueryRange): Proration {
   return { startMs, endMs: endMs + 1, gaugeUnitMs: GAUGE_UNIT_MS };
 }
 
 /**
- * Adds the weighting of our own views to a selection, unless it is a lookup by ID. An uploaded
- * profile without a time is stored as if it began at its upload, so a range that ends now also
- * counts the part of it that lies in the future.
+ * Makes a selection count each profile by its share within the range, unless it is a lookup by ID.
+ * An uploaded profile without a time is stored as if it began at its upload, so a range that ends
+ * now also counts the part of it that lies in the future.
  */
-export function withTimeWeights<Selection extends UsageQuery>(
+export function withProration<Selection extends UsageQuery>(
   { clock }: QueryFrontend,
   selection: Selection,
 ): Selection {
   const { range, selector } = selection;
   if (!range || selectsIds(selector)) return selection;
   const nowMs = clock.nowMs();
-  return { ...selection, weighting: { ...weightingOf(range), ...(endsNow(range, nowMs) && { nowMs }) } };
+  return { ...selection, proration: { ...prorationOf(range), ...(endsNow(range, nowMs) && { nowMs }) } };
 }
 
-/** Like {@link withTimeWeights}, but scales a gauge so that its profiles weigh 1 on average. */
-export async function fetchWeighted<Selection extends UsageQuery>(
+/** Like {@link withProration}, but scales a gauge so that its profiles weigh 1 on average. */
+export async function fetchProratedSelection<Selection extends UsageQuery>(
   frontend: QueryFrontend,
   plain: Selection,
   profileTypeId: string,
   call: MergeCall,
 ): Promise<Selection> {
-  const selection = withTimeWeights(frontend, plain);
-  const { range, matchers, weighting } = selection;
-  if (!weighting || !isGauge(profileTypeId)) return selection;
+  const selection = withProration(frontend, plain);
+  const { range, matchers, proration } = selection;
+  if (!proration || !isGauge(profileTypeId)) return selection;
   // With a chart's steps, we read the same rows or sums as the UI's headline number does.
   const grid = gridOver(range, MAX_CHART_STEPS);
-  const usage = await fetchTotalUsage(frontend, { range, matchers, weighting, grid }, call);
-  return { ...selection, weighting: { ...weighting, gaugeUnitMs: gaugeUnitOf(usage) } };
+  const usage = await fetchTotalUsage(frontend, { range, matchers, proration, grid }, call);
+  return { ...selection, proration: { ...proration, gaugeUnitMs: gaugeUnitOf(usage) } };
 }
 
 /**

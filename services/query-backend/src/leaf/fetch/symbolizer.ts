@@ -3,23 +3,23 @@ import { plainBuildId } from "@hearth/profile";
 import { stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
 
 /** Finds the debug information for the datasets of one leaf. */
-export interface FrameNamer {
+export interface Symbolizer {
   isEnabled(tenant: string): boolean;
   /**
    * Returns undefined if none of the binaries has an index of its debug file. An index that cannot
    * be read does not make it fail.
    */
-  namingFor(
+  symbolizationFor(
     tenant: string,
     buildIds: readonly string[],
     signal: AbortSignal,
-  ): Promise<FrameNaming | undefined>;
-  /** Tells the caller of the query that a naming has failed. */
+  ): Promise<Symbolization | undefined>;
+  /** Tells the caller of the query that symbolization has failed. */
   reportFailure(error: unknown): void;
 }
 
 /** Names the native frames of one dataset. */
-export interface FrameNaming {
+export interface Symbolization {
   /** Identifies the indexes in cache keys. Another upload leads to another key. */
   readonly key: string;
   apply(symbols: Symbols, signal: AbortSignal): Promise<Symbols>;

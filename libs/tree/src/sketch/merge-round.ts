@@ -3,10 +3,10 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { kthLargestOf } from "../kth-largest.ts";
 import { encodeTree } from "../tree-codec.ts";
 import { type Measures, SketchNodes } from "./sketch-nodes.ts";
-import { decodePins, decodeSketch, type EncodedSketch, type Pins } from "./sketch.ts";
+import { decodeCandidates, decodeSketch, type EncodedSketch, type Candidates } from "./sketch.ts";
 
 /**
- * The answers to one round of requests to the backends. Each is a sketch: the heaviest nodes of a
+ * The responses to one round of requests to the backends. Each is a sketch: the heaviest nodes of a
  * call tree, with bounds on what was left out. See `sketch.ts`.
  */
 export interface Round {
@@ -20,15 +20,15 @@ export interface Round {
   readonly maxTiedNodes: number;
   /** Whether to leave out ties beyond that limit, instead of failing. */
   readonly dropsTies?: boolean | undefined;
-  /** The "pinned" nodes, which this round asked the backends to count exactly. */
-  readonly pins?: Pins | undefined;
+  /** The candidates for the result, which this round asked the backends to count exactly. */
+  readonly candidates?: Candidates | undefined;
 }
 
 /**
  * Either what to ask for in the next round, or an encoded tree for each side. Truncating these
  * trees to `maxNodes` gives the same result as truncating the whole trees.
  */
-export type Settlement = { readonly pins: Pins } | { readonly trees: readonly Uint8Array[] };
+export type RoundResult = { readonly candidates: Candidates } | { readonly trees: readonly Uint8Array[] };
 
 /** Totals are compared as doubles. Those that are this close count as a tie. */
 const TOLERANCE = 2 ** -40;
@@ -39,13 +39,13 @@ const MIN_WIDTH = 2 ** -32;
  * Adds up the sketches of a round, and finds out whether they determine the result.
  *
  * @throws {InvalidArgumentError} if too many nodes tie for the last place.
- * @throws {DataLossError} if a sketch or the pins cannot be decoded.
+ * @throws {DataLossError} if a sketch or the candidates cannot be decoded.
  */
-export function settle(round: Round): Settlement {
-  const pinned = round.pins && decodePins(round.pins);
+export function mergeRound(round: Round): RoundResult {
+  const previous = round.candidates && decodeCandidates(round.candidates);
   const sums = round.sides.map(() => new SketchNodes());
   // All sides get all nodes in the same order, so that they have the same numbers.
-  if (pinned) for (const sum of sums) sum.addNodes(pinned.tree);
+  if (previous) for (const sum of sums) sum.addNodes(previous.tree);
   for (const [side, sketches] of round.sides.entries()) {
     for (const encoded of sketches) {
       const sketch = decodeSketch(encoded);
@@ -55,17 +55,27 @@ export function settle(round: Round): Settlement {
   }
   const measures = sums.map((sum) => sum.measure());
   const ranks = ranksOf(sums, measures, round.weights);
-  const before = { cleared: pinned?.cleared ?? new Float64Array(0), width: round.pins?.width ?? 1 };
+  const before = {
+    examinedShares: previous?.examinedShares ?? new Float64Array(0),
+    width: round.candidates?.width ?? 1,
+  };
   const thresholds = thresholdsOf(ranks.lower, round);
-  const { isCandidate, cleared, width, isExact } = examine(ranks, thresholds, before);
+  const { isCandidate, examinedShares, width, isExact } = examine(ranks, thresholds, before);
   if (isExact && thresholds.tieCount > 0 && !round.dropsTies) throw tooManyTies(thresholds.tieCount - 1);
   const trees = sums.map((sum, side) => sum.pick(isCandidate, measures[side]!).tree);
   if (isExact) return { trees: trees.map(encodeTree) };
   const { names, parent, name } = trees[0]!;
-  const self = { low: new Float64Array(cleared.length), high: undefined };
-  const nodes = { parent: parent.subarray(0, cleared.length), name: name.subarray(0, cleared.length) };
+  const self = { low: new Float64Array(examinedShares.length), high: undefined };
+  const nodes = {
+    parent: parent.subarray(0, examinedShares.length),
+    name: name.subarray(0, examinedShares.length),
+  };
   return {
-    pins: { tree: encodeTree({ names, ...nodes, self }), cleared: new Uint8Array(cleared.buffer), width },
+    candidates: {
+      tree: encodeTree({ names, ...nodes, self }),
+      examinedShares: new Uint8Array(examinedShares.buffer),
+      width,
+    },
   };
 }
 
@@ -73,7 +83,7 @@ export function settle(round: Round): Settlement {
  * For each node: bounds on its total, how much that total may lack, and the most that an unreported
  * child may have. Each is the largest weighted value on any side.
  */
-type Ranks = Record<"lower" | "upper" | "missing" | "absent", Float64Array> & {
+type Ranks = Record<"lower" | "upper" | "maxError" | "maxOmittedChild", Float64Array> & {
   readonly parent: Uint32Array;
 };
 
@@ -95,8 +105,8 @@ function ranksOf(
     parent,
     lower: largest(measures.map(({ lower }) => lower)),
     upper: largest(measures.map(({ upper }) => upper)),
-    missing: largest(sums.map(({ missing }) => missing)),
-    absent: largest(sums.map(({ absent }) => absent)),
+    maxError: largest(sums.map(({ maxError }) => maxError)),
+    maxOmittedChild: largest(sums.map(({ maxOmittedChild }) => maxOmittedChild)),
   };
 }
 
@@ -126,39 +136,42 @@ function tooManyTies(limit: number): Error {
 }
 
 interface Search {
-  /** For each pinned node, the share of its children's hash range that has been examined. */
-  readonly cleared: Float64Array;
+  /** For each candidate, the share of its children's hash range that has been examined. */
+  readonly examinedShares: Float64Array;
   readonly width: number;
 }
 
 /** Finds the nodes that may be in the result, and how far their children have been examined. */
 function examine(
-  { parent, lower, upper, missing, absent }: Ranks,
+  { parent, lower, upper, maxError, maxOmittedChild }: Ranks,
   { sought, tied, tieCount }: Thresholds,
   before: Search,
 ): Search & { isCandidate: Uint8Array; isExact: boolean } {
   const isCandidate = new Uint8Array(lower.length);
-  const cleared: number[] = [];
+  const examinedShares: number[] = [];
   let [isExact, wasTooWide, tiesLeft] = [true, false, tieCount];
   // Children with the same hash can crowd each other out of every sketch. The only way to make room
-  // for them is to pin more of them in each round, and to release none meanwhile.
+  // for them is to make more of them candidates in each round, and to release none meanwhile.
   const isNarrowest = before.width === MIN_WIDTH;
   for (let node = 0; node < lower.length; node++) {
     if (node > 0 && isCandidate[parent[node]!] === 0) continue;
-    // If the parent's children are examined again anyway, pin only those that are surely heavy.
-    const rank = isNarrowest || absent[parent[node]!]! < sought ? upper[node]! : lower[node]!;
-    const isPinned = node < before.cleared.length;
+    // If the parent's children are examined again anyway, only those that are surely heavy become
+    // candidates.
+    const rank = isNarrowest || maxOmittedChild[parent[node]!]! < sought ? upper[node]! : lower[node]!;
+    const wasCandidate = node < before.examinedShares.length;
     const isLight = node > 0 && rank < sought && !(lower[node]! >= tied && tiesLeft-- > 0);
-    if (isLight && !(isNarrowest && isPinned)) continue;
+    if (isLight && !(isNarrowest && wasCandidate)) continue;
     isCandidate[node] = 1;
-    const isClear = absent[node]! < sought;
-    const share = isPinned ? before.cleared[node]! + (isClear ? before.width : 0) : Number(isClear);
-    cleared.push(share);
-    isExact &&= share >= 1 && missing[node] === 0;
-    wasTooWide ||= isPinned && !isClear;
+    const isClear = maxOmittedChild[node]! < sought;
+    const share = wasCandidate
+      ? before.examinedShares[node]! + (isClear ? before.width : 0)
+      : Number(isClear);
+    examinedShares.push(share);
+    isExact &&= share >= 1 && maxError[node] === 0;
+    wasTooWide ||= wasCandidate && !isClear;
   }
-  // If a pinned node may still have a heavy absent child, the backends had to fold too much of this
+  // If a candidate may still have a heavy omitted child, the backends had to fold too much of this
   // slice of its children. The next round then tries a narrower slice.
   const width = wasTooWide ? Math.max(MIN_WIDTH, before.width / 4) : Math.min(1, 2 * before.width);
-  return { isCandidate, cleared: Float64Array.from(cleared), width, isExact };
+  return { isCandidate, examinedShares: Float64Array.from(examinedShares), width, isExact };
 }

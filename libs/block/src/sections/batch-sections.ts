@@ -1,7 +1,7 @@
 /**
- * The sections of a log, which is a dataset of unmerged pushes. `batches` holds their profiles as
- * they arrived. `rows` repeats their series, times and totals, so that queries for labels and time
- * series need not read them.
+ * The sections of an unmerged dataset. `batches` holds the pushed profiles as they arrived. `rows`
+ * repeats their series, times and totals, so that queries for labels and time series need not read
+ * them.
  */
 import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -16,8 +16,8 @@ import type { DatasetMeta } from "../block-meta.ts";
 /** Each entry follows its length and is padded to this size, so that it is decoded in place. */
 const ALIGNMENT = 8;
 
-/** Encodes one of the two sections of a log, which has one entry for each batch. */
-export function encodeLogSection(entries: readonly Uint8Array[], memory: Memory): Uint8Array {
+/** Encodes one of the two sections of an unmerged dataset, with one entry for each batch. */
+export function encodeBatchSection(entries: readonly Uint8Array[], memory: Memory): Uint8Array {
   const bytes = memory.uint8(entries.reduce((sum, { length }) => sum + ALIGNMENT + align(length), 0));
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let at = 0;
@@ -30,20 +30,20 @@ export function encodeLogSection(entries: readonly Uint8Array[], memory: Memory)
 }
 
 /**
- * Decodes the `rows` section of a log. The result points into `bytes`.
+ * Decodes the `rows` section. The result points into `bytes`.
  *
  * @throws {DataLossError} if the section is corrupt or contradicts the metadata.
  */
-export function decodeLogRows(bytes: Uint8Array, dataset: DatasetMeta): ProfileRows[] {
+export function decodeBatchRows(bytes: Uint8Array, dataset: DatasetMeta): ProfileRows[] {
   return checkCounts(entriesOf(bytes, "rows").map(decodeProfileRows), dataset);
 }
 
 /**
- * Decodes the `batches` section of a log. The result points into `bytes`.
+ * Decodes the `batches` section. The result points into `bytes`.
  *
  * @throws {DataLossError} if the section is corrupt or contradicts the metadata.
  */
-export function decodeLogBatches(bytes: Uint8Array, dataset: DatasetMeta): ProfileColumns[] {
+export function decodeBatches(bytes: Uint8Array, dataset: DatasetMeta): ProfileColumns[] {
   return checkCounts(entriesOf(bytes, "batches").map(decodeProfileColumns), dataset);
 }
 

@@ -8,9 +8,9 @@ import { TreeBuilder } from "../tree-builder.ts";
 import { decodeTree, encodeTree } from "../tree-codec.ts";
 import { FOLDED, type Tree } from "../tree.ts";
 import { truncateTree } from "../truncate-tree.ts";
-import { type Round, settle } from "./settle.ts";
+import { type Round, mergeRound } from "./merge-round.ts";
 import { SketchBuilder, type SketchOptions } from "./sketch-builder.ts";
-import { encodeSketch, type Pins } from "./sketch.ts";
+import { encodeSketch, type Candidates } from "./sketch.ts";
 
 type Stack = readonly [frames: readonly string[], value: bigint];
 /** The stacks of each partial tree of each leaf. */
@@ -47,24 +47,24 @@ function selfByPath({ names, parent, name, self }: Tree): Record<string, bigint>
 }
 
 function inRounds(all: readonly Side[], options: SketchOptions & Partial<Round>) {
-  let pins: Pins | undefined;
+  let candidates: Candidates | undefined;
   let largestReport = 0;
   const sketchOf = (parts: Side[number]) => {
-    const builder = new SketchBuilder({ ...options, pins });
+    const builder = new SketchBuilder({ ...options, candidates });
     for (const part of parts) builder.add(lowerCased(treeOf(part)));
     const sketch = builder.build();
     largestReport = Math.max(largestReport, sketch.tree.parent.length);
     return encodeSketch(sketch);
   };
   for (let rounds = 1; rounds < 2000; rounds++) {
-    const result = settle({
+    const result = mergeRound({
       maxTiedNodes: 1000,
       ...options,
-      pins,
+      candidates,
       sides: all.map((side) => side.map(sketchOf)),
     });
     if ("trees" in result) return { trees: result.trees.map(decodeTree).map(summed), rounds, largestReport };
-    ({ pins } = result);
+    ({ candidates } = result);
   }
   throw new Error("the rounds did not end");
 }
@@ -82,7 +82,7 @@ const anySide = fc.array(fc.array(fc.array(anyStack), { maxLength: 4 }), { minLe
 const anyOptions = fc.record({
   maxNodes: fc.integer({ min: 1, max: 6 }),
   reportNodes: fc.integer({ min: 1, max: 30 }),
-  heldNodes: fc.integer({ min: 2, max: 30 }),
+  maxBufferedNodes: fc.integer({ min: 2, max: 30 }),
 });
 const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
 
@@ -117,7 +117,7 @@ describe("rounds of sketches", () => {
       [stacks({ ";c;;a": 1000n, "c;": 1000n, "c;a": 1n, ";c;a": 4n }), stacks({ "c;;a": 3n })],
       [stacks({ "a;a": 4n, c: 1n })],
     ];
-    const [tree] = inRounds([side], { maxNodes: 5, reportNodes: 1, heldNodes: 2 }).trees;
+    const [tree] = inRounds([side], { maxNodes: 5, reportNodes: 1, maxBufferedNodes: 2 }).trees;
     expect(selfByPath(truncateTree(tree!, 5))).toEqual(selfByPath(truncateTree(wholeTree(side), 5)));
   });
 
@@ -130,7 +130,7 @@ describe("rounds of sketches", () => {
     const { trees, largestReport } = inRounds([side], {
       maxNodes: 1,
       reportNodes: 30,
-      heldNodes: 30,
+      maxBufferedNodes: 30,
       maxTiedNodes: 20,
     });
     expect(selfByPath(trees[0]!)).toEqual({ "": 0n, ";steady": 12n, ";…": 24_000n });
@@ -140,8 +140,8 @@ describe("rounds of sketches", () => {
 
   it("look at the same slice of a node's children in every thread", () => {
     const tree = encodeTree(treeOf([]));
-    const pins = { tree, cleared: new Uint8Array(Float64Array.of(0.25).buffer), width: 0.25 };
-    const builder = new SketchBuilder({ maxNodes: 50, reportNodes: 50, heldNodes: 50, pins });
+    const candidates = { tree, examinedShares: new Uint8Array(Float64Array.of(0.25).buffer), width: 0.25 };
+    const builder = new SketchBuilder({ maxNodes: 50, reportNodes: 50, maxBufferedNodes: 50, candidates });
     builder.add(treeOf(times(20, (i): Stack => [[`f${i}`], 1n])));
     // A hash with a key for each thread would give another list in each run of this test.
     expect(Object.keys(selfByPath(builder.build().tree))).toEqual(["", ";f10", ";f14", ";…"]);
@@ -150,12 +150,12 @@ describe("rounds of sketches", () => {
   it("take one round for partial trees that differ only in their light nodes", () => {
     const part = (n: number) => times(200, (i): Stack => [[`f${i}`, `g${n}`], 10_000n / BigInt(i + 1)]);
     const side = times(2, (leaf) => times(8, (i) => part(8 * leaf + i)));
-    expect(inRounds([side], { maxNodes: 10, reportNodes: 100, heldNodes: 1000 }).rounds).toBe(1);
+    expect(inRounds([side], { maxNodes: 10, reportNodes: 100, maxBufferedNodes: 1000 }).rounds).toBe(1);
   });
 
   it("reject too many ties, unless they may drop some", () => {
     const side = [[[...times(100, (i): Stack => [[`f${i}`], 1n]), [["top"], 2n] as const]]];
-    const options = { maxNodes: 3, reportNodes: 10, heldNodes: 20, maxTiedNodes: 20 };
+    const options = { maxNodes: 3, reportNodes: 10, maxBufferedNodes: 20, maxTiedNodes: 20 };
     expect(() => inRounds([side], options)).toThrow("too many nodes tie");
     const [tree] = inRounds([side], { ...options, dropsTies: true }).trees;
     expect(selfByPath(tree!)).toMatchObject({ ";top": 2n });
@@ -164,7 +164,7 @@ describe("rounds of sketches", () => {
 });
 
 describe("a partial tree that is reported as it is", () => {
-  const options = { maxNodes: 2, reportNodes: 5, heldNodes: 100 };
+  const options = { maxNodes: 2, reportNodes: 5, maxBufferedNodes: 100 };
   const part = treeOf([
     [["a", "b"], 1n],
     [["c", "b"], 2n],

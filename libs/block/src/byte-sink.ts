@@ -2,7 +2,7 @@
  * The destination that a block is written to, such as memory or a file. It receives the block's
  * bytes in consecutive chunks.
  */
-export interface PartSink {
+export interface ByteSink {
   /**
    * Appends bytes. The caller does not change them afterwards, so the sink may keep a reference.
    *
@@ -11,7 +11,7 @@ export interface PartSink {
   write(bytes: Uint8Array): void;
 }
 
-export class MemoryPartSink implements PartSink {
+export class MemorySink implements ByteSink {
   readonly #chunks: Uint8Array[] = [];
   #sizeBytes = 0;
 

@@ -1,12 +1,12 @@
 import { ExactSums, exactToBigInt, LARGEST, WORD, type ExactColumn } from "./exact-column.ts";
 
-export interface Fitted {
+export interface Clamped {
   readonly column: ExactColumn;
   /**
    * Whether the values may have been reduced to fit the limit. The flag is also set if the total
    * equals the limit exactly, because such a total may already have been capped by an earlier step.
    */
-  readonly isCut: boolean;
+  readonly isClamped: boolean;
 }
 
 /**
@@ -18,14 +18,14 @@ export interface Fitted {
  * equals {@link LARGEST}. Smaller values are more likely to be real measurements and are left
  * unchanged.
  */
-export function fitTotal(column: ExactColumn): Fitted {
+export function clampTotal(column: ExactColumn): Clamped {
   // Fast path: nearly all totals are so far below the limit that an approximate floating-point sum
   // is enough to rule out overflow.
-  if (roughTotal(column) < 2 ** 62) return { column, isCut: false };
+  if (roughTotal(column) < 2 ** 62) return { column, isClamped: false };
   const values = Array.from(column.low, (_, index) => exactToBigInt(column, index));
   const total = values.reduce((sum, value) => sum + value, 0n);
-  if (total < LARGEST) return { column, isCut: false };
-  return { column: total > LARGEST ? cutLargest(values) : column, isCut: true };
+  if (total < LARGEST) return { column, isClamped: false };
+  return { column: total > LARGEST ? clampLargest(values) : column, isClamped: true };
 }
 
 function roughTotal({ low, high }: ExactColumn): number {
@@ -40,15 +40,15 @@ function roughTotal({ low, high }: ExactColumn): number {
  * budget and visit the values from smallest to largest, limiting each value to an equal share of
  * the remaining budget.
  */
-function cutLargest(values: readonly bigint[]): ExactColumn {
+function clampLargest(values: readonly bigint[]): ExactColumn {
   const ascending = Uint32Array.from(values.keys()).sort((a, b) => Number(values[a]! - values[b]!));
-  const cut = new ExactSums(values.length);
+  const clamped = new ExactSums(values.length);
   let left = LARGEST;
   for (const [position, index] of ascending.entries()) {
     const share = left / BigInt(values.length - position);
     const value = values[index]! < share ? values[index]! : share;
-    cut.add(index, Number(value % BigInt(WORD)), Number(value / BigInt(WORD)));
+    clamped.add(index, Number(value % BigInt(WORD)), Number(value / BigInt(WORD)));
     left -= value;
   }
-  return cut;
+  return clamped;
 }

@@ -8,7 +8,7 @@ import { DebugInfoStore, IndexClaim } from "@hearth/tenant-store/debug-files";
 import { buildElf, ManualClock, type RowSketch } from "@hearth/testing";
 
 import {
-  logSegment,
+  unmergedSegment,
   mergedOnce,
   mergedTo,
   PPROF,
@@ -22,7 +22,7 @@ import type { LeafQuery } from "../../src/leaf/leaf-request.ts";
 import { SectionCache } from "../../src/leaf/fetch/section-cache.ts";
 import { SharedTables } from "../../src/leaf/stacks/shared-tables.ts";
 import { FRESH_MS, IndexCatalog } from "../../src/symbols/index-catalog.ts";
-import { LeafNamer } from "../../src/symbols/leaf-namer.ts";
+import { LeafSymbolizer } from "../../src/symbols/leaf-symbolizer.ts";
 import { queryOf } from "../support/leaf-requests.ts";
 
 const { signal } = new AbortController();
@@ -90,13 +90,22 @@ function setUp(blocks: readonly StoredBlock[]) {
   };
   const deletedMs = new Map<string, number>();
   const run = async (query: LeafQuery, maxLocations: Readonly<Record<string, number>> = { acme: 0 }) => {
-    const namer = new LeafNamer(
+    const symbolizer = new LeafSymbolizer(
       { maxLocations: new Map(Object.entries(maxLocations)), deletedMs, timeoutMs: 1000 },
       catalog,
       clock,
     );
-    const { reports, requestCount } = await runQueries(blocks, { queries: [query] }, { ...caches, namer });
-    return { report: reports[0]!, requestCount, usage: namer.usage, warnings: [...namer.warnings].join() };
+    const { reports, requestCount } = await runQueries(
+      blocks,
+      { queries: [query] },
+      { ...caches, symbolizer },
+    );
+    return {
+      report: reports[0]!,
+      requestCount,
+      usage: symbolizer.usage,
+      warnings: [...symbolizer.warnings].join(),
+    };
   };
   const tree = async (query = TREE, maxLocations?: Readonly<Record<string, number>>) => {
     const { report, warnings } = await run(query, maxLocations);
@@ -106,10 +115,10 @@ function setUp(blocks: readonly StoredBlock[]) {
 }
 
 describe.each<[string, () => Promise<StoredBlock[]>]>([
-  ["a log", async () => [logSegment(ROWS, 1)]],
+  ["an unmerged dataset", async () => [unmergedSegment(ROWS, 1)]],
   ["a block whose tree has the addresses", async () => [segment(ROWS, 1)]],
-  ["a merged block", () => mergedTo(3, [logSegment(ROWS, 1)])],
-  ["a downsampled block", async () => mergedOnce(await mergedTo(3, [logSegment(ROWS, 1)]), 5)],
+  ["a merged block", () => mergedTo(3, [unmergedSegment(ROWS, 1)])],
+  ["a downsampled block", async () => mergedOnce(await mergedTo(3, [unmergedSegment(ROWS, 1)]), 5)],
 ])("native frames in %s", (_, blocksOf) => {
   it("follow each upload and deletion, although results are cached", async () => {
     const { clock, store, upload, tree } = setUp(await blocksOf());
@@ -160,7 +169,7 @@ it.each([
   { why: "there are too many", maxLocations: { acme: 2 }, warning: /max-unresolved-locations/u },
   { why: "the file has no index yet", isIndexed: false, warning: /still being indexed/u },
 ])("frames keep their addresses if $why", async ({ location, maxLocations, isIndexed = true, warning }) => {
-  const { upload, tree } = setUp([logSegment(ROWS, 1)]);
+  const { upload, tree } = setUp([unmergedSegment(ROWS, 1)]);
   await upload(isIndexed ? "c-gcc-fixed" : undefined, location);
   expect(await tree(TREE, maxLocations)).toEqual({
     stacks: ADDRESSES,
@@ -169,7 +178,7 @@ it.each([
 });
 
 it.each(["missing", "truncated", "corrupt"])("reports an index that is %s", async (fault) => {
-  const { bucket, upload, run } = setUp([logSegment(ROWS, 1)]);
+  const { bucket, upload, run } = setUp([unmergedSegment(ROWS, 1)]);
   await upload("c-gcc-fixed");
   const { key } = (await listObjects(bucket, "", signal)).find((each) => each.key.endsWith(".index"))!;
   const bytes = Uint8Array.from(await bucket.get(key, signal));
@@ -179,7 +188,7 @@ it.each(["missing", "truncated", "corrupt"])("reports an index that is %s", asyn
 });
 
 it("names nothing with the files of a deleted tenant, even if they are cached", async () => {
-  const { upload, tree, clock, deletedMs } = setUp([logSegment(ROWS, 1)]);
+  const { upload, tree, clock, deletedMs } = setUp([unmergedSegment(ROWS, 1)]);
   await upload("c-gcc-fixed");
   expect(await tree()).toEqual({ stacks: FULL, warnings: "" });
   deletedMs.set("acme", clock.nowMs());
@@ -190,7 +199,7 @@ it("names nothing with the files of a deleted tenant, even if they are cached", 
 
 it("does not ask for debug information if all frames have names", async () => {
   const rows = ROWS.map((row): RowSketch => ({ ...row, samples: [["main", 1n]] }));
-  const { bucket, tree } = setUp([logSegment(rows.slice(0, 10), 1), segment(rows.slice(10), 2)]);
+  const { bucket, tree } = setUp([unmergedSegment(rows.slice(0, 10), 1), segment(rows.slice(10), 2)]);
   Object.assign(bucket, { list: undefined });
   expect(await tree()).toEqual({ stacks: { main: 20n }, warnings: "" });
 });

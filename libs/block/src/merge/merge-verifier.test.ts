@@ -3,7 +3,7 @@ import { exactColumnFromBigInts } from "@hearth/columns";
 import { describe, expect, it } from "@jest/globals";
 import { type ProfileColumns, ProfileMerger } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
-import { ConservationLedger } from "./conservation.ts";
+import { MergeVerifier } from "./merge-verifier.ts";
 
 const row = (pod: string, id: number, value: bigint): RowSketch => ({
   labels: { service_name: "shop", pod },
@@ -19,15 +19,15 @@ const rows = [row("a", 1, 5n), row("a", 2, 2n ** 60n), row("b", 1, 7n), row("a",
 /** Merges the test rows, lets `tamper` modify the result, and then has the ledger verify it. */
 function balance(tamper: (merged: ProfileColumns) => ProfileColumns, droppedRows = 1): void {
   const merger = new ProfileMerger();
-  const ledger = new ConservationLedger();
+  const verifier = new MergeVerifier();
   for (const each of rows) {
     const columns = buildProfileColumns([each]);
-    ledger.add(columns, merger.add(columns), 0);
+    verifier.add(columns, merger.add(columns), 0);
   }
-  ledger.check(tamper(merger.build()), droppedRows);
+  verifier.check(tamper(merger.build()), droppedRows);
 }
 
-describe("ConservationLedger", () => {
+describe("MergeVerifier", () => {
   it("accepts a correct merge", () => {
     expect(() => balance((merged) => merged)).not.toThrow();
   });
@@ -69,9 +69,9 @@ describe("ConservationLedger", () => {
  */
 function balanceSums(tamper: (summed: ProfileColumns) => ProfileColumns): void {
   const merger = new ProfileMerger();
-  const ledger = new ConservationLedger();
+  const verifier = new MergeVerifier();
   const columns = buildProfileColumns(rows.slice(0, 3));
-  ledger.add(columns, merger.add(columns), 0);
+  verifier.add(columns, merger.add(columns), 0);
   const sum: RowSketch = {
     ...rows[0]!,
     samples: [
@@ -79,10 +79,10 @@ function balanceSums(tamper: (summed: ProfileColumns) => ProfileColumns): void {
       ["main;work", 2n],
     ],
   };
-  ledger.checkSums(tamper(buildProfileColumns([sum, rows[2]!])));
+  verifier.checkSums(tamper(buildProfileColumns([sum, rows[2]!])));
 }
 
-describe("ConservationLedger of sums", () => {
+describe("MergeVerifier of sums", () => {
   it("accepts correct sums", () => {
     expect(() => balanceSums((summed) => summed)).not.toThrow();
   });

@@ -1,43 +1,43 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { exactColumnFromBigInts, exactToBigInt, LARGEST } from "./exact-column.ts";
-import { fitTotal } from "./fit-total.ts";
+import { clampTotal } from "./clamp-total.ts";
 
 const value = fc.oneof(fc.bigInt({ min: 0n, max: 1000n }), fc.bigInt({ min: 0n, max: LARGEST }));
 
-function fitted(values: readonly bigint[]): { isCut: boolean; values: bigint[] } {
-  const { column, isCut } = fitTotal(exactColumnFromBigInts(values));
-  return { isCut, values: values.map((_, index) => exactToBigInt(column, index)) };
+function fitted(values: readonly bigint[]): { isClamped: boolean; values: bigint[] } {
+  const { column, isClamped } = clampTotal(exactColumnFromBigInts(values));
+  return { isClamped, values: values.map((_, index) => exactToBigInt(column, index)) };
 }
 
 const sum = (values: readonly bigint[]): bigint => values.reduce((total, each) => total + each, 0n);
 
-describe("fitTotal", () => {
+describe("clampTotal", () => {
   it.each([
     {
       name: "leaves values unchanged if they fit",
       values: [1n, 2n ** 61n],
       want: [1n, 2n ** 61n],
-      isCut: false,
+      isClamped: false,
     },
-    { name: "reports a total at the limit", values: [LARGEST, 0n], want: [LARGEST, 0n], isCut: true },
+    { name: "reports a total at the limit", values: [LARGEST, 0n], want: [LARGEST, 0n], isClamped: true },
     {
       name: "reduces the large values and leaves the small ones unchanged",
       values: [2n ** 62n, 7n, 2n ** 62n],
       want: [2n ** 62n - 4n, 7n, 2n ** 62n - 4n],
-      isCut: true,
+      isClamped: true,
     },
-  ])("$name", ({ values, want, isCut }) => {
-    expect(fitted(values)).toEqual({ values: want, isCut });
+  ])("$name", ({ values, want, isClamped }) => {
+    expect(fitted(values)).toEqual({ values: want, isClamped });
   });
 
   it("limits the total, without increasing any value or changing their order", () => {
     fc.assert(
       fc.property(fc.array(value), (values) => {
-        const { values: cut, isCut } = fitted(values);
+        const { values: cut, isClamped } = fitted(values);
         const total = sum(values);
         expect(sum(cut)).toBe(total < LARGEST ? total : LARGEST);
-        expect(isCut).toBe(total >= LARGEST);
+        expect(isClamped).toBe(total >= LARGEST);
         expect(cut.every((each, index) => each <= values[index]!)).toBe(true);
         const byBefore = [...values.keys()].sort((a, b) => Number(values[a]! - values[b]!));
         expect(byBefore.every((each, i) => i === 0 || cut[byBefore[i - 1]!]! <= cut[each]! + 1n)).toBe(true);

@@ -12,18 +12,18 @@ const KEPT_BYTES = 16 << 20;
 
 /**
  * Tells which of some functions a stack counts toward, as `ownValues` does: usually its deepest
- * function in the application's own code. The answer for a stack is its *mark*. It examines each
- * name once, however many trees of a profile it is given.
+ * function in the application's own code. It examines each name once, however many trees of a
+ * profile it is given.
  */
-export class OwnFunctionMarks {
+export class OwnFunctionMatcher {
   readonly #wanted: ReadonlyMap<string, number>;
   readonly #rules: PairRules;
   readonly #functions = new IdentityTable();
   readonly #roles = new FunctionRoles();
-  readonly #markOf: number[] = [];
+  readonly #matchOf: number[] = [];
   readonly #memory = new Arena({ chunkBytes: 4 << 20, keptBytes: KEPT_BYTES });
-  readonly #markOfPair = (caller: number, callee: number): number =>
-    this.#markOf[caller > 0 || callee === NO_NAME ? caller : callee]!;
+  readonly #matchOfPair = (caller: number, callee: number): number =>
+    this.#matchOf[caller > 0 || callee === NO_NAME ? caller : callee]!;
 
   constructor(wanted: readonly string[], rules: PairRules) {
     this.#wanted = new Map(wanted.map((name, i) => [name, i + 1]));
@@ -36,31 +36,31 @@ export class OwnFunctionMarks {
   }
 
   /**
-   * Marks each of `nodes` with 1 plus the index of the wanted function that it counts toward, or
-   * with 0. The names of `stored` are indexes into its `codes`.
+   * Sets `matches[i]` to 1 plus the index of the wanted function that `nodes[i]` counts toward, or
+   * to 0. The names of `stored` are indexes into its `codes`.
    */
   of(
     stored: Pick<CallNodes, "parent" | "name"> & { codes: Uint32Array },
     nodes: Uint32Array,
-    marks: Uint8Array | Int32Array,
+    matches: Uint8Array | Int32Array,
   ): void {
     const memory = this.#memory;
     const tree = this.#functions.treeOf(stored, stored.codes, { mergesSiblings: false, memory });
     this.#addNewNames(tree);
-    const numbering = { pair: this.#markOfPair, usesLeaves: this.#rules.usesLeaves, memory };
+    const numbering = { pair: this.#matchOfPair, usesLeaves: this.#rules.usesLeaves, memory };
     const { pairOf } = numberPairs({ ...tree, self: [] }, this.#roles, numbering);
-    lookUp(nodes, { nodeOf: tree.nodeOf, pairOf }, marks);
+    lookUp(nodes, { nodeOf: tree.nodeOf, pairOf }, matches);
     memory.reset();
   }
 
   #addNewNames(tree: CallNodes): void {
-    const first = this.#markOf.length;
+    const first = this.#matchOf.length;
     const names = tree.names.slice(first);
     if (names.length === 0) return;
     const indexes = names.map((_, i) => first + i);
     originsByGuess(tree, indexes, this.#rules.guess).forEach(({ origin, parsed }, i) => {
       this.#roles.add(names[i]!, origin, parsed);
-      this.#markOf.push(this.#wanted.get(names[i]!) ?? 0);
+      this.#matchOf.push(this.#wanted.get(names[i]!) ?? 0);
     });
   }
 }
@@ -68,7 +68,7 @@ export class OwnFunctionMarks {
 function lookUp(
   nodes: Uint32Array,
   { nodeOf, pairOf }: Record<"nodeOf" | "pairOf", Uint32Array>,
-  marks: Uint8Array | Int32Array,
+  matches: Uint8Array | Int32Array,
 ): void {
-  for (let i = 0, count = nodes.length; i < count; i++) marks[i] = pairOf[nodeOf[nodes[i]!]!]!;
+  for (let i = 0, count = nodes.length; i < count; i++) matches[i] = pairOf[nodeOf[nodes[i]!]!]!;
 }

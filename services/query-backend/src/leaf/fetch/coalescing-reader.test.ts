@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { CanceledError } from "@hearth/errors";
 import fc from "fast-check";
-import { type Run, RunBudget, RunReader, runsOf } from "./run-reader.ts";
+import { type Extent, BufferBudget, CoalescingReader, coalesce } from "./coalescing-reader.ts";
 
 const KIB = 1024;
 const never = new AbortController().signal;
@@ -24,7 +24,7 @@ const anySections = fc
 function objectOf(sizeBytes: number) {
   const bytes = new Uint8Array(sizeBytes);
   for (let i = 0; i < sizeBytes; i++) bytes[i] = Math.imul(i, 2_654_435_761) >>> 24;
-  const requests: Run[] = [];
+  const requests: Extent[] = [];
   return {
     bytes,
     requests,
@@ -37,15 +37,15 @@ function objectOf(sizeBytes: number) {
 
 describe("runsOf", () => {
   it.each([
-    { name: "no sections", sections: [], runs: [] },
-    { name: "one section", sections: [[8, 5]], runs: [[8, 13]] },
+    { name: "no sections", sections: [], ranges: [] },
+    { name: "one section", sections: [[8, 5]], ranges: [[8, 13]] },
     {
       name: "adjacent sections, in any order",
       sections: [
         [16, 5],
         [8, 5],
       ],
-      runs: [[8, 21]],
+      ranges: [[8, 21]],
     },
     {
       name: "sections with a gap of 64 KiB",
@@ -53,7 +53,7 @@ describe("runsOf", () => {
         [0, 1],
         [1 + 64 * KIB, 1],
       ],
-      runs: [[0, 2 + 64 * KIB]],
+      ranges: [[0, 2 + 64 * KIB]],
     },
     {
       name: "sections with a larger gap",
@@ -61,7 +61,7 @@ describe("runsOf", () => {
         [0, 1],
         [2 + 64 * KIB, 1],
       ],
-      runs: [
+      ranges: [
         [0, 1],
         [2 + 64 * KIB, 3 + 64 * KIB],
       ],
@@ -72,7 +72,7 @@ describe("runsOf", () => {
         [0, KIB],
         [KIB, 511 * KIB],
       ],
-      runs: [[0, 512 * KIB]],
+      ranges: [[0, 512 * KIB]],
     },
     {
       name: "sections of more than 512 KiB together",
@@ -80,7 +80,7 @@ describe("runsOf", () => {
         [0, KIB],
         [KIB, 511 * KIB + 1],
       ],
-      runs: [
+      ranges: [
         [0, KIB],
         [KIB, 512 * KIB + 1],
       ],
@@ -91,39 +91,41 @@ describe("runsOf", () => {
         [0, 600 * KIB],
         [600 * KIB, 1],
       ],
-      runs: [
+      ranges: [
         [0, 600 * KIB],
         [600 * KIB, 600 * KIB + 1],
       ],
     },
-  ])("$name", ({ sections, runs }) => {
+  ])("$name", ({ sections, ranges }) => {
     expect(
-      runsOf(sections.map(([offset, sizeBytes]) => ({ offset: offset!, sizeBytes: sizeBytes! }))),
-    ).toEqual(runs.map(([offset, end]) => ({ offset, end })));
+      coalesce(sections.map(([offset, sizeBytes]) => ({ offset: offset!, sizeBytes: sizeBytes! }))),
+    ).toEqual(ranges.map(([offset, end]) => ({ offset, end })));
   });
 
-  it("puts each section into exactly one run; runs are ascending and do not overlap", () => {
+  it("puts each section into exactly one range; runs are ascending and do not overlap", () => {
     fc.assert(
       fc.property(anySections, (sections) => {
-        const runs = runsOf(sections);
+        const ranges = coalesce(sections);
         for (const { offset, sizeBytes } of sections)
-          expect(runs.filter((run) => run.offset <= offset && offset + sizeBytes <= run.end)).toHaveLength(1);
-        for (const [i, run] of runs.entries())
-          expect(run.offset).toBeGreaterThanOrEqual(runs[i - 1]?.end ?? 0);
+          expect(ranges.filter((run) => run.offset <= offset && offset + sizeBytes <= run.end)).toHaveLength(
+            1,
+          );
+        for (const [i, run] of ranges.entries())
+          expect(run.offset).toBeGreaterThanOrEqual(ranges[i - 1]?.end ?? 0);
       }),
     );
   });
 });
 
-describe("RunReader", () => {
-  it("reads each run once, in whatever order sections are read", async () => {
+describe("CoalescingReader", () => {
+  it("reads each range once, in whatever order sections are read", async () => {
     await fc.assert(
       fc.asyncProperty(anySections, fc.infiniteStream(fc.nat()), async (sections, dice) => {
         const object = objectOf(
           sections.reduce((end, { offset, sizeBytes }) => Math.max(end, offset + sizeBytes), 1),
         );
-        const runs = runsOf(sections);
-        const reader = new RunReader(object, () => runs, new RunBudget(1 << 30));
+        const ranges = coalesce(sections);
+        const reader = new CoalescingReader(object, () => ranges, new BufferBudget(1 << 30));
         const order = sections
           .map((section) => ({ section, key: dice.next().value as number }))
           .sort((a, b) => a.key - b.key);
@@ -132,21 +134,21 @@ describe("RunReader", () => {
           const bytes = await reader.read(offset, sizeBytes, never);
           expect(Buffer.compare(bytes, object.bytes.subarray(offset, offset + sizeBytes))).toBe(0);
         }
-        expect(object.requests.toSorted((a, b) => a.offset - b.offset)).toEqual(runs);
-        expect(reader.fetchedBytes).toBe(runs.reduce((sum, { offset, end }) => sum + end - offset, 0));
+        expect(object.requests.toSorted((a, b) => a.offset - b.offset)).toEqual(ranges);
+        expect(reader.fetchedBytes).toBe(ranges.reduce((sum, { offset, end }) => sum + end - offset, 0));
       }),
       { numRuns: 50 },
     );
   });
 
-  const RUNS: readonly Run[] = [
+  const RUNS: readonly Extent[] = [
     { offset: 8, end: 108 },
     { offset: 200, end: 260 },
   ];
 
-  it("reads anything outside the runs directly", async () => {
+  it("reads anything outside the ranges directly", async () => {
     const object = objectOf(300);
-    const reader = new RunReader(object, () => RUNS, new RunBudget());
+    const reader = new CoalescingReader(object, () => RUNS, new BufferBudget());
     await reader.read(100, 20, never);
     await reader.read(0, 8, never);
     expect(object.requests).toEqual([
@@ -157,8 +159,8 @@ describe("RunReader", () => {
 
   it("buffers no more than the budget allows, and reads the rest directly", async () => {
     const object = objectOf(300);
-    const budget = new RunBudget(120);
-    const [first, second] = [0, 1].map(() => new RunReader(object, () => RUNS, budget));
+    const budget = new BufferBudget(120);
+    const [first, second] = [0, 1].map(() => new CoalescingReader(object, () => RUNS, budget));
     await first!.read(8, 10, never);
     await second!.read(8, 10, never);
     expect(object.requests).toEqual([
@@ -176,16 +178,16 @@ describe("RunReader", () => {
   });
 
   it("returns the budget of a failed read", async () => {
-    const budget = new RunBudget(120);
+    const budget = new BufferBudget(120);
     const read = (): Promise<Uint8Array> => Promise.reject(new CanceledError("gone"));
-    const reader = new RunReader({ read }, () => RUNS, budget);
+    const reader = new CoalescingReader({ read }, () => RUNS, budget);
     await expect(reader.read(8, 10, never)).rejects.toThrow(CanceledError);
     expect(budget.take(120)).toBe(true);
   });
 
-  it("fetches a run once for concurrent reads, as long as one of them waits", async () => {
+  it("fetches a range once for concurrent reads, as long as one of them waits", async () => {
     const object = objectOf(300);
-    const reader = new RunReader(object, () => RUNS, new RunBudget());
+    const reader = new CoalescingReader(object, () => RUNS, new BufferBudget());
     const gone = new AbortController();
     const reads = [reader.read(8, 10, gone.signal), reader.read(18, 10, never)];
     gone.abort(new CanceledError("gone"));
@@ -194,8 +196,8 @@ describe("RunReader", () => {
     expect(object.requests).toEqual([{ offset: 8, end: 108 }]);
   });
 
-  it("returns copies that do not keep the whole run in memory", async () => {
-    const reader = new RunReader(objectOf(300), () => RUNS, new RunBudget());
+  it("returns copies that do not keep the whole range in memory", async () => {
+    const reader = new CoalescingReader(objectOf(300), () => RUNS, new BufferBudget());
     const bytes = await reader.read(8, 10, never);
     expect(bytes.buffer.byteLength).toBe(10);
   });

@@ -6,6 +6,6 @@ const kept: object[] = [];
  * memory limit, that happens after each large dataset, so hot loops would be compiled over and
  * over.
  */
-export function keepShape(instance: object): void {
+export function keepHiddenClass(instance: object): void {
   kept.push(instance);
 }

@@ -64,15 +64,9 @@ function withNamesFirst(symbols: Symbols, { names, nameOf }: KnownNames, memory:
 class StringNumbers {
   readonly #strings: StringColumn;
   readonly #names: StringColumn;
-  /**
-   * Maps each string's old index to its new index plus 1. A value of 0 means that the string has no
-   * new index yet.
-   */
+  /** Maps each string's old index to its new index plus 1, or to 0 if it has none yet. */
   readonly #numbers: Uint32Array;
-  /**
-   * The old indexes of all strings other than function names, in the order in which they will
-   * appear in the new table.
-   */
+  /** The old indexes of all strings other than function names, in their new order. */
   readonly #others: number[] = [];
   readonly #memory: Memory;
 

@@ -150,7 +150,7 @@ export function rollupPeriodOf(kind: BlockKind, timeMs: number): RollupPeriod | 
   return { kind, startMs, endMs: startMs + kind.periodMs };
 }
 
-/** Returns the UTC day of a time, counted from the Unix epoch. */
+/** Returns the number of whole UTC days between the Unix epoch and a time in Unix milliseconds. */
 export function dayOf(timeMs: number): number {
   return Math.floor(timeMs / DAY_MS);
 }

@@ -13,10 +13,7 @@ export interface BlockMeta {
   readonly formatVersion: number;
   /** The block's ID, which is a ULID. The timestamp in the ULID is the block's creation time. */
   readonly id: string;
-  /**
-   * The tenant that owns the block. This is an empty string for segments, because they can hold
-   * data from many tenants.
-   */
+  /** The tenant that owns the block. Empty for segments, which hold data of many tenants. */
   readonly tenant: string;
   /** The shard that the block belongs to. Shards are numbered from 1. */
   readonly shard: number;
@@ -29,11 +26,7 @@ export interface BlockMeta {
   /** Size of the whole object. */
   readonly sizeBytes: number;
   readonly datasets: readonly DatasetMeta[];
-  /**
-   * Describes the merge that produced this block. Segments have no origin, because they are not
-   * produced by a merge. The field is also absent from metadata that was read from the metastore's
-   * index.
-   */
+  /** The merge that produced this block. Absent for segments, and in the metastore's index. */
   readonly origin?: BlockOrigin;
 }
 
@@ -41,15 +34,9 @@ export interface BlockMeta {
 export interface BlockOrigin {
   /** The IDs of the source blocks, in sorted order. */
   readonly sources: readonly string[];
-  /**
-   * The number of blocks that the merge produced. A merge produces one block per tenant, except for
-   * tenants whose rows were all deleted.
-   */
+  /** The number of blocks that the merge produced: one per tenant that still had rows. */
   readonly outputCount: number;
-  /**
-   * The sequence number of the latest deletion that the merge applied, or undefined if it applied
-   * no deletions.
-   */
+  /** The sequence number of the latest deletion that the merge applied, if it applied any. */
   readonly deletionsApplied?: number;
   /**
    * Set if this block is a rewrite, meaning a copy of a single source block without its deleted
@@ -119,9 +106,7 @@ export type SectionKind =
   | "batches";
 export type SectionCodec = "none" | "zstd";
 
-/**
- * Sections that a dataset may lack, because their content can be derived from the other sections.
- */
+/** A dataset may lack these sections, whose content can be derived from the others. */
 export const OPTIONAL_SECTIONS: readonly SectionKind[] = [
   "subsamples",
   "retained",

@@ -35,10 +35,7 @@ import { encodeSymbolSections } from "./arrange-symbols.ts";
 import { sequence } from "./subsamples/retained-samples.ts";
 import { isShortLived } from "./block-kind.ts";
 
-/**
- * Smaller datasets are so quick to read that they get no subsamples (copies with only some of the
- * samples), and no totals summed per minute.
- */
+/** Smaller datasets are quick to read, so they get no subsamples and no sums per minute. */
 const DOWNSAMPLED_FROM = { values: 2 ** 14, rows: 512 };
 /** Each subsample is this many times as coarse as the one before. */
 const SUBSAMPLE_RATIO = 8;
@@ -66,7 +63,9 @@ type DatasetHead = Pick<DatasetMeta, "tenant" | "service" | "labelSets">;
 /** The content of a dataset apart from its samples. */
 type DatasetTables = ProfileRows & { readonly symbols: Symbols };
 
-/** A dataset that is being written. `keys` are explained in {@link SamplesWriter}. */
+/**
+ * A dataset that is being written. `keys` number the rows across pages; see `SamplesWriter.add`.
+ */
 export interface OpenDataset {
   /** Writes the samples of the selected rows, which refer to `series`. */
   add(page: SamplePage, series: readonly Series[], keys?: Uint32Array): void;
@@ -92,7 +91,7 @@ export class BlockWriter {
   /** Number of bytes written to the sink. */
   #sizeBytes = 0;
 
-  /** Creates a writer that writes a new block to `sink`, which must be empty. */
+  /** @param sink - must be empty. */
   constructor(identity: BlockIdentity, sink: ByteSink, options: BlockWriterOptions = {}) {
     this.#identity = identity;
     this.#sink = sink;
@@ -305,9 +304,7 @@ function* encodeSections(
   yield* derived.filter(({ kind }) => kind === "retained" || kind === "ids");
 }
 
-/**
- * Moves the optional sections to the end of the list, because block metadata must list them last.
- */
+/** Block metadata must list the optional sections last. */
 function optionalLast(sections: readonly Section[]): Section[] {
   const isOptional = ({ kind }: Section): boolean => OPTIONAL_SECTIONS.includes(kind);
   return [...sections.filter((section) => !isOptional(section)), ...sections.filter(isOptional)];

@@ -41,9 +41,7 @@ export interface BuiltSegment {
   readonly meta: Uint8Array;
   /** The same metadata in the form that the metastore registers. */
   readonly packedMeta: Uint8Array;
-  /**
-   * The datasets that were left out of the segment, each with an error message that explains why.
-   */
+  /** The datasets that were left out of the segment, each with the reason. */
   readonly failures: readonly { readonly dataset: number; readonly message: string }[];
 }
 

@@ -1,7 +1,4 @@
-/**
- * The destination that a block is written to, such as memory or a file. It receives the block's
- * bytes in consecutive chunks.
- */
+/** Receives the bytes of a block in consecutive chunks, for example to write them to a file. */
 export interface ByteSink {
   /**
    * Appends bytes. The caller does not change them afterwards, so the sink may keep a reference.

@@ -44,8 +44,7 @@ export interface StoredSection {
 }
 
 /**
- * Like {@link fetchSections}, but does not verify or decompress the sections, so the result takes
- * less memory.
+ * Like {@link fetchSections}, but leaves the sections unverified and compressed, to save memory.
  */
 export async function fetchStoredSections(
   dataset: DatasetMeta,

@@ -9,7 +9,7 @@ const KEY_WORDS = 10;
 const [SERIES_WORD, ID_WORD, REST_WORD, SERVICE_WORD] = [2, 4, 8, 9];
 const MIN_FORGOTTEN_ROWS = 4096;
 
-/** The times in which the other datasets of a dataset's service have rows. */
+/** How close in time the earlier and later datasets of the same service come to a dataset. */
 interface Neighbors {
   readonly service: number;
   readonly earlierMaxMs: number;
@@ -19,7 +19,7 @@ interface Neighbors {
 /**
  * Filters out profiles that were stored twice because a push was retried. Rows count as duplicates
  * if they have the same tenant, series fingerprint, timestamp and profile ID. A row is remembered
- * only as long as a dataset is to come that could have a copy, so memory doesn't grow with the time
+ * only while a later dataset could contain its duplicate, so memory doesn't grow with the time
  * range.
  */
 export class DuplicateFilter {

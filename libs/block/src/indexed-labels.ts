@@ -29,7 +29,9 @@ export const INDEX_BYTES = {
   typeList: (typeCount: number): number => 256 + 24 * typeCount,
 } as const;
 
-/** Returns the default quota of a tenant, in terms of {@link INDEX_BYTES}. */
+/**
+ * Returns the index memory that a tenant may use by default, as estimated by {@link INDEX_BYTES}.
+ */
 export function defaultIndexQuotaBytes(): number {
   return scaledLimit(128 * 2 ** 20);
 }

@@ -1,9 +1,6 @@
 import { heap, type Memory } from "@hearth/columns";
 
-/**
- * The number of bits that each pass of the radix sort handles. With 11 bits, a 32-bit word takes
- * three passes.
- */
+/** The bits that each pass of the radix sort handles. A 32-bit word takes three passes. */
 const DIGIT_BITS = 11;
 const DIGITS = 1 << DIGIT_BITS;
 

@@ -6,7 +6,7 @@ import type { DatasetCounts } from "./codec/dataset-payload.ts";
 
 const NANOS = { row: 1000, series: 3000, value: 20, decodedStack: 80, summedStack: 200, symbolByte: 10 };
 
-/** Predicts the time for adding up the totals of all rows. */
+/** Predicts the CPU time, in milliseconds, for adding up the totals of all rows. */
 export function rowsCostMs({
   profileCount,
   seriesCount,
@@ -15,11 +15,11 @@ export function rowsCostMs({
 }
 
 /**
- * Predicts the time for a flame graph.
+ * Predicts the CPU time, in milliseconds, for a flame graph of a dataset.
  *
- * @param share - the share of the values that is selected. All must be decoded, but only these
- *   become part of a tree. They use a larger share of the stack traces, which we estimate as
- *   `sqrt(share)`.
+ * @param share - the share of the values that is selected, from 0 to 1. All must be decoded, but
+ *   only these become part of a tree. They use a larger share of the stack traces, which we
+ *   estimate as `sqrt(share)`.
  */
 export function samplesCostMs(
   { sampleCount, stacktraceCount, symbolBytes }: Omit<DatasetCounts, "profileCount" | "seriesCount">,

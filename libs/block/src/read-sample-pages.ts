@@ -18,7 +18,7 @@ export interface PageSource extends PagedDataset {
   readonly block: string;
   readonly meta: DatasetMeta;
   readonly reader: RangeReader;
-  /** Bypasses all buffers. A page that seems corrupt is read once more with it. */
+  /** Bypasses all buffers. It is used to read a page again if its checksum is wrong. */
   readonly direct: RangeReader;
   /** Holds the current page, and is reset for the next. */
   readonly arena: Arena;

@@ -1,8 +1,6 @@
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 
-/**
- * Returns the tenants that have data in a block, along with each tenant's services in that block.
- */
+/** Lists the tenants that have data in a block, each with its sorted service names. */
 export function servicesByTenant({
   datasets,
   stringTable,

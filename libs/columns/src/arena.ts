@@ -39,15 +39,9 @@ interface Chunk {
 }
 
 export interface ArenaSettings {
-  /**
-   * The size of each buffer that the arena allocates. An array that exceeds this size gets a buffer
-   * of its own.
-   */
+  /** The size of each buffer, 1 MiB by default. A larger array gets a buffer of its own. */
   readonly chunkBytes?: number;
-  /**
-   * The maximum total size of the buffers that the arena keeps for reuse after a reset. Buffers
-   * beyond this limit are freed.
-   */
+  /** The total size of the buffers that are kept for reuse after a reset, 8 MiB by default. */
   readonly keptBytes?: number;
 }
 
@@ -103,9 +97,7 @@ export class Arena implements Memory {
     this.#current = 0;
   }
 
-  /**
-   * Returns a chunk with at least `sizeBytes` of free space, allocating a new chunk if necessary.
-   */
+  /** Returns a chunk with at least `sizeBytes` free, allocating one if necessary. */
   #reserve(sizeBytes: number): Chunk {
     for (; this.#current < this.#chunks.length; this.#current++) {
       const chunk = this.#chunks[this.#current]!;

@@ -73,9 +73,7 @@ export class ByteWriter {
   }
 }
 
-/**
- * Decodes data written by {@link ByteWriter}. Reading past the end throws a {@link DataLossError}.
- */
+/** Decodes what a {@link ByteWriter} wrote. Reading past the end throws a `DataLossError`. */
 export class ByteReader {
   readonly #input: VarintReader;
   readonly #end: number;

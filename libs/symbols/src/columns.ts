@@ -12,10 +12,7 @@
  */
 export interface StringColumn {
   readonly bytes: Uint8Array;
-  /**
-   * The offset in `bytes` at which each string starts, in ascending order. One extra entry marks
-   * the end of the last string.
-   */
+  /** Where each string starts in `bytes`, followed by the end of the last one. */
   readonly offsets: Uint32Array;
 }
 

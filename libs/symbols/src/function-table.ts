@@ -3,10 +3,7 @@ import type { FunctionColumns } from "./columns.ts";
 import { finish, mix } from "./hash.ts";
 import { SlotTable } from "./slot-table.ts";
 
-/**
- * Functions that come from another set of symbols. A {@link FunctionTable} can look them up or add
- * them to its own entries.
- */
+/** Functions of another set of symbols, to look up in or add to a {@link FunctionTable}. */
 export interface SourceFunctions {
   readonly functions: FunctionColumns;
   /**

@@ -17,7 +17,6 @@ export interface HashKey {
   readonly high: number;
 }
 
-/** Generates a random key. */
 export function newHashKey(): HashKey {
   const [low, high] = crypto.getRandomValues(new Int32Array(2));
   return { low: low!, high: high! };
@@ -30,10 +29,7 @@ export function mix(hash: number, value: number): number {
   return mixWithKey(KEY_LOW, KEY_HIGH, hash, value);
 }
 
-/**
- * Like {@link mix}, but takes the two halves of the hash key as arguments, so that tests can try
- * many keys.
- */
+/** Like {@link mix}, but takes the two halves of the key, so that tests can try many keys. */
 export function mixWithKey(keyLow: number, keyHigh: number, hash: number, value: number): number {
   const sum = (hash + value) | 0;
   const product = Math.imul((sum & 0xffff) + keyLow, (sum >>> 16) + keyHigh);

@@ -4,9 +4,7 @@ import { finish, mix } from "./hash.ts";
 import { nextPlainSlot, firstPlainSlot, PlainLocations } from "./plain-locations.ts";
 import { SlotTable } from "./slot-table.ts";
 
-/**
- * Locations from another set of symbols, to be looked up in or added to a {@link LocationTable}.
- */
+/** Locations of another set of symbols, to look up in or add to a {@link LocationTable}. */
 export interface SourceLocations {
   readonly locations: LocationColumns;
   readonly lines: LineColumns;
@@ -113,10 +111,7 @@ export class LocationTable {
     return isPlain(from.locations, index) ? this.#internPlain(from, index) : this.#internOther(from, index);
   }
 
-  /**
-   * Returns the columns without copying them. The result is valid only until the next location is
-   * added.
-   */
+  /** Returns the columns without copying them. They are valid until the next location is added. */
   view(): { locations: LocationColumns; lines: LineColumns } {
     const count = this.#count;
     const lineCount = this.#firstLine[count]!;

@@ -15,10 +15,7 @@ const EMPTY: MappingColumns = {
   flags: new Uint8Array(1),
 };
 
-/**
- * The number of values stored per mapping. It must match the length of the array returned by {@link
- * rowOf}.
- */
+/** The number of values per mapping, which is the length of {@link rowOf}'s result. */
 const WIDTH = 9;
 
 /**

@@ -16,10 +16,6 @@ export class PairInterner {
   #slots: Uint32Array;
   #count = 0;
 
-  /**
-   * Creates an empty interner sized for `expectedCount` pairs. Its arrays are allocated from
-   * `memory`.
-   */
   constructor(expectedCount = 64, memory: Memory = heap) {
     let size = 128;
     while (size < expectedCount * 2) size *= 2;

@@ -18,10 +18,6 @@ export class PlainLocations {
   #slots: Int32Array;
   #count = 0;
 
-  /**
-   * Creates an empty table sized for `expectedCount` locations. Its slots are allocated from
-   * `memory`.
-   */
   constructor(expectedCount: number, memory: Memory) {
     let size = 32;
     while (size < expectedCount * 2) size *= 2;
@@ -49,9 +45,7 @@ export class PlainLocations {
     return slots[at + 3]! - 1;
   }
 
-  /**
-   * Adds a location. The caller must first check with {@link find} that it is not in the table yet.
-   */
+  /** Adds a location, which must not be in the table yet. */
   add(functionIndex: number, line: number, mapping: number, id: number): void {
     if (++this.#count * 2 * WIDTH > this.#slots.length) this.#grow();
     place(this.#slots, functionIndex, line, mapping, id + 1);

@@ -21,7 +21,6 @@ export class PrefixTree {
   #branches: Uint32Array;
   #branchCount = 0;
 
-  /** Creates a tree with room for `expectedCount` nodes, allocated from `memory`. */
   constructor(expectedCount = 256, memory: Memory = heap) {
     this.#memory = memory;
     this.parent = memory.uint32(expectedCount);

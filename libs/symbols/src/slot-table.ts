@@ -6,19 +6,13 @@ import { heap, type Memory } from "@hearth/columns";
  * Each hash is stored next to its ID, so finding a candidate touches only one place in memory.
  */
 export class SlotTable {
-  /**
-   * The slots of the hash table, which is kept at most half full. See {@link slots} for the layout.
-   */
+  /** The table is kept at most half full. See {@link slots} for the layout. */
   #slots: Int32Array;
   readonly #memory: Memory;
   #count = 0;
   /** The offset of the slot that matched most recently. {@link nextWith} continues from there. */
   #cursor = 0;
 
-  /**
-   * Creates an empty table sized for `expectedCount` entries. Its slots are allocated from
-   * `memory`.
-   */
   constructor(expectedCount = 16, memory: Memory = heap) {
     let size = 32;
     while (size < expectedCount * 2) size *= 2;
@@ -39,9 +33,7 @@ export class SlotTable {
     return this.#slots;
   }
 
-  /**
-   * Returns the first ID that has this hash and satisfies `equals`, or -1 if there is no such ID.
-   */
+  /** Returns the first ID that has this hash and satisfies `equals`, or -1. */
   find(hash: number, equals: (id: number) => boolean): number {
     let id = this.firstWith(hash);
     while (id >= 0 && !equals(id)) id = this.nextWith(hash);
@@ -56,18 +48,12 @@ export class SlotTable {
     return this.#probe(hash, hash << 1);
   }
 
-  /**
-   * Continues a search started by {@link firstWith}. Returns the next ID with this hash, or -1 if
-   * there are no more.
-   */
+  /** Continues a search started by {@link firstWith}. Returns -1 if there are no more IDs. */
   nextWith(hash: number): number {
     return this.#probe(hash, this.#cursor + 2);
   }
 
-  /**
-   * Adds an entry for a new value and returns its ID. The caller must first check with {@link find}
-   * that the value is not in the table yet.
-   */
+  /** Adds an entry and returns its ID. The value must not be in the table yet. */
   add(hash: number): number {
     const id = this.#count;
     this.put(hash, id);

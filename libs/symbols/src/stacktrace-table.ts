@@ -2,10 +2,7 @@ import { grown, type Memory } from "@hearth/columns";
 import type { StacktraceColumns } from "./columns.ts";
 import { PrefixTree } from "./prefix-tree.ts";
 
-/**
- * A deduplicated table of stack traces, each stored as a (parent, location) pair. Entry 0 is the
- * root.
- */
+/** A deduplicated table of stack traces, each a (parent, location) pair. Entry 0 is the root. */
 export class StacktraceTable {
   readonly #memory: Memory;
   readonly #tree: PrefixTree;
@@ -61,10 +58,7 @@ export class StacktraceTable {
     }
   }
 
-  /**
-   * Returns a view of the columns, without copying them. The view is valid until the next stack
-   * trace is added.
-   */
+  /** Returns the columns without copying them. They are valid until the next entry is added. */
   view(): StacktraceColumns {
     const count = this.#tree.count;
     return { parent: this.#tree.parent.subarray(0, count), location: this.#tree.frame.subarray(0, count) };

@@ -30,7 +30,6 @@ export class StringInterner {
   #slots: Int32Array;
   #count = 0;
 
-  /** Creates an interner sized for `expectedCount` strings, which allocates from `memory`. */
   constructor(memory: Memory = heap, expectedCount = 0) {
     let capacity = 64;
     while (capacity <= expectedCount) capacity *= 2;

@@ -21,11 +21,7 @@ export class SymbolsBuilder {
   readonly #locations: LocationTable;
   readonly #stacktraces: StacktraceTable;
 
-  /**
-   * Creates an empty builder that allocates its tables from `memory`.
-   *
-   * @param scratch - the allocator for the temporary arrays and the result of each merge.
-   */
+  /** @param scratch - the allocator for the temporary arrays and the result of each merge. */
   constructor(memory: Memory = heap, scratch: Memory = memory) {
     this.#scratch = scratch;
     this.strings = new StringInterner(memory);
@@ -80,10 +76,7 @@ export class SymbolsBuilder {
     return { ...copyColumns(views), strings: this.strings.build() };
   }
 
-  /**
-   * Returns a view of all merged symbols, without copying them. The view is valid until the next
-   * merge.
-   */
+  /** Returns all merged symbols without copying them. They are valid until the next merge. */
   view(): Symbols {
     return {
       strings: this.strings.view(),
@@ -113,10 +106,7 @@ function copied<T extends object>(columns: T): T {
   return Object.fromEntries(entries.map(([name, column]) => [name, column.slice()])) as T;
 }
 
-/**
- * Returns one flag per stack trace, set to 1 for the stack traces in `used` and all of their
- * ancestors.
- */
+/** Returns one flag per stack trace, which is 1 for those in `used` and for their ancestors. */
 export function withAncestors(parent: Uint32Array, used: Uint32Array, memory: Memory = heap): Uint8Array {
   const wanted = memory.uint8(parent.length);
   wanted[0] = 1;

@@ -18,10 +18,7 @@ export interface SymbolTables {
   readonly locations: LocationTable;
 }
 
-/**
- * One flag for each string, function and location in the source, set to 1 if the entry needs to be
- * merged.
- */
+/** One flag for each string, function and location in the source: 1 if it must be merged. */
 interface Wanted {
   readonly strings: Uint8Array;
   readonly functions: Uint8Array;

@@ -16,10 +16,7 @@ export interface BarRows {
   readonly values: ExactColumn;
 }
 
-/**
- * The horizontal geometry of each bar: its start position, its total width, and the width of its
- * self value.
- */
+/** The start position of each bar, its total width, and the width of its self value. */
 export interface Extents {
   readonly x: ExactSums;
   readonly total: ExactColumn;

@@ -104,10 +104,7 @@ function diffThreshold({ nodes, left, right }: AlignedTrees, maxNodes: number): 
   return count <= maxNodes ? ZERO : kthLargest(larger, ranked.subarray(0, count), maxNodes);
 }
 
-/**
- * The placeholder node index for an "other" bar, which represents folded nodes rather than one node
- * of the tree.
- */
+/** The node index of an "other" bar, which stands for several folded nodes. */
 const NO_NODE = 0xffff_ffff;
 
 /** The positions and widths of the bars on one side of the diff. */

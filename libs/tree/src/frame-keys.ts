@@ -35,7 +35,7 @@ export function frameKeys(
   return { bytes, offsets };
 }
 
-/** Takes apart the names of a tree, all of which are keys, except for the empty first one. */
+/** Splits the result of {@link frameKeys} into names and files. Entry 0 is empty in both. */
 export function splitFrameKeys({ bytes, offsets }: StringColumn): { names: string[]; files: string[] } {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const [names, files] = [[""], [""]];

@@ -15,10 +15,7 @@ export class NameList {
   /** The UTF-8 bytes of each name. The arrays are views into the tree's name column, not copies. */
   readonly utf8: Uint8Array[] = [ROOT_BYTES];
   readonly #names: StringColumn;
-  /**
-   * Maps each name index in the tree to the name's position in this list, or to 0 if the name has
-   * not been added yet.
-   */
+  /** Maps each name of the tree to its position in this list, or to 0 if it has none yet. */
   readonly #numbers: Uint32Array;
   #foldedNumber = 0;
 

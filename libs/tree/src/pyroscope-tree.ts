@@ -36,7 +36,7 @@ export function encodePyroscopeTree(tree: Tree, maxNameBytes = MAX_NAME_BYTES): 
   return out.written().slice();
 }
 
-/** Returns the size of a tree's names if each node spells out its own. */
+/** Returns the size in bytes of a tree's names, counting a name once for each node that has it. */
 export function repeatedNameBytes({ names: { offsets }, name }: Tree): number {
   let sizeBytes = 0;
   for (const index of name) if (index !== FOLDED) sizeBytes += offsets[index + 1]! - offsets[index]!;

@@ -30,10 +30,6 @@ export class TreeBuilder {
   readonly #nodes: PairInterner;
   readonly #self = new GrowableSums();
 
-  /**
-   * Creates a builder that contains only the root, with initial capacity for `expectedNodeCount`
-   * nodes.
-   */
   constructor(expectedNodeCount = 64) {
     this.#nodes = new PairInterner(expectedNodeCount);
     this.#nodes.intern(NO_PARENT, 0);
@@ -136,10 +132,7 @@ export class TreeBuilder {
     return own;
   }
 
-  /**
-   * Translates a name index from another tree into a name index in this tree, caching the result in
-   * `ownNames`.
-   */
+  /** Translates a name index of another tree into one of this tree, cached in `ownNames`. */
   #ownName(names: StringColumn, name: number, ownNames: Uint32Array): number {
     if (name === FOLDED) return FOLDED;
     let own = ownNames[name]!;

@@ -24,7 +24,7 @@ const VERSION = 1;
 
 const NOT_USED = 0;
 
-/** Encodes a tree for {@link decodeTree}. */
+/** Encodes a tree for another Hearth process, without the names that no node uses. */
 export function encodeTree(tree: Tree): Uint8Array<ArrayBuffer> {
   const out = new ByteWriter(1024);
   out.integer(VERSION);

@@ -13,15 +13,9 @@ export interface Tree {
    * that the root at index 0 is its own parent.
    */
   readonly parent: Uint32Array;
-  /**
-   * The name of each node, as an index into `names` or the marker {@link FOLDED}. Siblings never
-   * share a name.
-   */
+  /** Each node's name, as an index into `names` or {@link FOLDED}. Siblings never share one. */
   readonly name: Uint32Array;
-  /**
-   * The self value of each node, which is the amount measured in the function itself, excluding its
-   * callees.
-   */
+  /** The self value of each node: what was measured in the function, excluding its callees. */
   readonly self: ExactColumn;
 }
 

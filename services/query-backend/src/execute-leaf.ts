@@ -35,9 +35,7 @@ export interface LeafDeps {
   readonly tables: SharedTables;
   /** Without it, native frames keep their addresses. */
   readonly symbolizer?: Symbolizer;
-  /**
-   * How many datasets to prefetch while the current dataset is being summed. Must be at least 1.
-   */
+  /** How many datasets to prefetch while the current one is summed. At least 1. */
   readonly readAhead: number;
   /**
    * Lets the leaf yield to other work on this thread. A leaf may contain thousands of small

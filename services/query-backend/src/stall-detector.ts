@@ -6,8 +6,8 @@ import { childController, deadline, runningMs, untilAborted, type Clock } from "
 const MARGIN_MS = 500;
 
 /**
- * Tells a bucket that hangs from a query that is too large. Both would end in the caller's timeout,
- * whose message advises a smaller query.
+ * Distinguishes an unresponsive bucket from a query that is too large. Both would end in the
+ * caller's timeout, whose message advises a smaller query.
  */
 export class StallDetector implements BucketReader {
   readonly #store: BucketReader;

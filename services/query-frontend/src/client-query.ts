@@ -22,7 +22,7 @@ export class ClientQuery {
   /** The ID under which the client asks for the progress, or an empty string. */
   readonly id: string;
   readonly progress = { readCount: 0, finishedCount: 0 };
-  /** The coarsest estimate that went into the result, and the largest error of what it shows. */
+  /** The coarsest estimate that went into the result, and the largest margin of error. */
   #estimate: Estimate | undefined;
   #stated: StatedError | undefined;
   /** Undefined unless the client has asked for an explanation. */

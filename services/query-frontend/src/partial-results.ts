@@ -3,7 +3,7 @@ import { ResourcePool } from "@hearth/runtime";
 
 const RESULTS = { name: "partial results", setting: "-query-frontend.max-partial-results-size" };
 
-/** The partial results of one query. Dispose of it when they are no longer held. */
+/** Counts the memory of one query's partial results. Dispose of it to release that memory. */
 export interface MemoryReservation extends Disposable {
   /**
    * Counts a result that has just arrived.
@@ -23,7 +23,7 @@ export class PartialResults {
   readonly #bytes: ResourcePool;
   readonly #subject: typeof RESULTS;
 
-  /** Creates a budget. `subject` names its contents and its setting in errors. */
+  /** @param subject - names the budget's contents and its setting in errors. */
   constructor(budgetBytes: number, subject = RESULTS) {
     this.#subject = subject;
     this.#bytes = new ResourcePool({ capacity: budgetBytes });

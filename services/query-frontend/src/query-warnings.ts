@@ -1,18 +1,12 @@
 import type { SourcePreference } from "./source-preference.ts";
 import type { ClientQuery } from "./client-query.ts";
 
-/**
- * The response header that carries query warnings. For gRPC calls, the warnings are also sent in
- * the trailers.
- */
+/** The response header that carries warnings. gRPC calls get them in the trailers too. */
 export const WARNING_HEADER = "x-hearth-warning";
 
 export const OVERFLOW_WARNING = "values were clamped because their sum exceeds 2^63-1";
 
-/**
- * The warning to send when recently stored profiles are missing from a result because the metastore
- * could not register them yet.
- */
+/** Recently stored profiles are missing, because the metastore could not register them yet. */
 export const UNREGISTERED_WARNING =
   "the newest profiles may be missing: the metastore is still catching up with the bucket, or cannot write (see its /ready); they will appear by themselves";
 
@@ -48,22 +42,17 @@ export class QueryWarnings {
   }
 }
 
-/**
- * The per-request state that is passed through a query: the abort signal and the warnings to return
- * to the caller.
- */
+/** The state of a request, which is passed through all stages of its query. */
 export interface QueryContext {
-  /** A signal that is aborted when the caller disconnects or the request deadline passes. */
+  /** Aborted when the caller disconnects or the request's deadline passes. */
   readonly signal: AbortSignal;
   readonly warnings: QueryWarnings;
   /** If present, it collects which index of a debug file named the frames of each binary. */
   readonly usedIndexes?: Map<string, string> | undefined;
   /** If present, eBPF profiles are left out where another source has recorded the same program. */
   readonly sources?: SourcePreference | undefined;
-  /** Options such as accuracy, which only clients' calls have. Without them, all data is read. */
+  /** Present if a client has sent the query. Without it, results are never estimated. */
   readonly clientQuery?: ClientQuery | undefined;
-  /**
-   * Work without a `clientQuery` adds its plans here, to be explained to the call that started it.
-   */
+  /** Background work adds its plans here, for the explanation of the call that started it. */
   readonly plans?: ClientQuery["plans"];
 }

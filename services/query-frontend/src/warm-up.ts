@@ -1,7 +1,7 @@
 /*
  * V8 optimizes code only after it has run for a while, so the first flame graph of a process would
- * take several times as long as later ones. Once there are profiles, the server therefore asks
- * itself what a person would ask. Until then, it spares the memory of a query thread.
+ * take several times as long as later ones. Once there are profiles, the server therefore runs
+ * typical queries by itself. Until then, it starts no query thread, to save memory.
  */
 import { create } from "@bufbuild/protobuf";
 import { QuerierService } from "@hearth/proto/querier/v1";

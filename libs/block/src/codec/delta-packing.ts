@@ -4,10 +4,7 @@ import { viewOf } from "@hearth/symbols";
 import { packBits, unpackBits } from "./bit-packing.ts";
 import { pageReader, readUint32 } from "./page-varint.ts";
 
-/**
- * Parquet's delta encoding groups values into blocks, and divides each block into miniblocks that
- * have their own bit width. These constants set the number of values per block and per miniblock.
- */
+/** Parquet divides deltas into blocks, and those into miniblocks with their own bit width. */
 const BLOCK_VALUES = 128;
 const MINIBLOCK_VALUES = 32;
 const MINIBLOCKS = BLOCK_VALUES / MINIBLOCK_VALUES;

@@ -51,7 +51,7 @@ const ROW_BYTES = 48;
  */
 const MAX_LABEL_ENTRIES = 8 * 2 ** 20;
 
-/** Packs the metadata of a valid block. */
+/** Encodes a block's metadata in the packed form. It must be valid, which is not checked. */
 export function packBlockMeta(meta: BlockMeta): Uint8Array {
   const list = new PackedBlockList();
   list.add(meta);

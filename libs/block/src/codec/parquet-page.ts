@@ -5,10 +5,7 @@ import { decodeRuns, encodeRuns } from "./runs.ts";
 
 export type ColumnValues = Int32Array | Float64Array;
 
-/**
- * The Parquet encoding that is applied to a page's values before compression. Dictionary pages
- * always use the PLAIN encoding.
- */
+/** How a page's values are encoded before compression. Dictionary pages are always PLAIN. */
 export type PageEncoding = "PLAIN" | "DELTA_BINARY_PACKED" | "BYTE_STREAM_SPLIT";
 
 /** Encodes values as the contents of a Parquet page. The result may share memory with `values`. */

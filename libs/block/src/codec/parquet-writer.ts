@@ -40,15 +40,9 @@ const COMPRESS_FROM_BYTES = 1024;
 /** The maximum size of a page, measured before its values are encoded. */
 const PAGE_BYTES = 1 << 22;
 
-/**
- * DICTIONARY_OR_SPLIT only uses a dictionary if the column has at most this many distinct values,
- * so that each dictionary index fits in a byte.
- */
+/** DICTIONARY_OR_SPLIT uses a dictionary only up to this size, so that an index fits in a byte. */
 const MAX_DISTINCT = 256;
-/**
- * DICTIONARY_OR_SPLIT only uses a dictionary if each distinct value occurs at least this many times
- * on average.
- */
+/** DICTIONARY_OR_SPLIT uses a dictionary only if values occur this many times on average. */
 const MIN_REPEATS = 16;
 
 /** The encoded pages of a column, not yet compressed. */

@@ -9,9 +9,7 @@ import { releaseBytes } from "@hearth/runtime";
 
 /** Level 3 is Zstandard's default trade-off between speed and size. */
 const PARAMETERS = { [constants.ZSTD_c_compressionLevel]: 3 };
-/**
- * On pushed profiles, long matches and a small table save a fifth of the time, and cost 2% in size.
- */
+/** On pushed profiles, long matches and a small table save 20% of the time, and cost 2% in size. */
 const FAST_PARAMETERS = {
   [constants.ZSTD_c_compressionLevel]: 1,
   [constants.ZSTD_c_minMatch]: 7,

@@ -12,15 +12,9 @@ export interface DataDeletion {
   /** The deletion's sequence number, which increases with each new request. */
   readonly number: number;
   readonly tenant: string;
-  /**
-   * The label matchers that select the series to delete. A series must satisfy all of them, and an
-   * empty list selects every series.
-   */
+  /** A series is deleted if it satisfies all matchers. An empty list selects every series. */
   readonly matchers: readonly LabelCondition[];
-  /**
-   * The time range to delete, in Unix milliseconds. `startMs` is inclusive and `endMs` is
-   * exclusive.
-   */
+  /** The time range to delete, `[startMs, endMs)` in Unix milliseconds. */
   readonly startMs: number;
   readonly endMs: number;
 }

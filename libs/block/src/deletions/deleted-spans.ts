@@ -5,10 +5,7 @@
 export interface SeriesDeletion {
   /** The indexes of the series that the deletion matches. */
   readonly series: Iterable<number>;
-  /**
-   * The time range to delete, in Unix milliseconds. `startMs` is inclusive and `endMs` is
-   * exclusive.
-   */
+  /** The time range to delete, `[startMs, endMs)` in Unix milliseconds. */
   readonly startMs: number;
   readonly endMs: number;
 }
@@ -23,10 +20,7 @@ export interface DeletedSpans {
   isDeleted(series: number, timeMs: number): boolean;
   /** Returns whether the series has any deleted time ranges. */
   concerns(series: number): boolean;
-  /**
-   * Returns whether the entire range from `minTimeMs` to `maxTimeMs` (inclusive) is deleted for the
-   * given series.
-   */
+  /** Returns whether all of `[minTimeMs, maxTimeMs]` is deleted for the series. */
   isWholeDeleted(series: number, minTimeMs: number, maxTimeMs: number): boolean;
 }
 
@@ -55,10 +49,7 @@ export function deletedSpans(
  * are sorted, and overlapping or adjacent spans are merged.
  */
 class SpanColumns implements DeletedSpans {
-  /**
-   * Offsets into `#starts` and `#ends`. The deleted time ranges of series `i` are stored at the
-   * indexes `[first[i], first[i + 1])`.
-   */
+  /** Series `i` has the entries `[first[i], first[i + 1])` of `#starts` and `#ends`. */
   readonly #first: Uint32Array;
   readonly #starts: number[] = [];
   readonly #ends: number[] = [];
@@ -84,10 +75,7 @@ class SpanColumns implements DeletedSpans {
     return span >= 0 && maxTimeMs < this.#ends[span]!;
   }
 
-  /**
-   * Returns the index of the series' deleted time span that contains `timeMs`, or -1 if there is
-   * none.
-   */
+  /** Returns the index of the series' deleted span that contains `timeMs`, or -1. */
   #spanOf(series: number, timeMs: number): number {
     const first = this.#first[series]!;
     let low = first;

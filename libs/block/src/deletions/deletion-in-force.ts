@@ -2,7 +2,7 @@ import type { DeletionInForce as WireDeletion } from "@hearth/proto/hearth/metas
 import { compileDeletion, type CompiledDeletion, type LabelCondition } from "./data-deletion.ts";
 import { deletionFromWire } from "./deletion-codec.ts";
 
-/** A deletion as it applies to data outside of blocks, such as stored results and settings. */
+/** An accepted deletion, for services that must remove stored results and settings too. */
 export interface DeletionInForce extends CompiledDeletion {
   /** When the deletion was requested, in Unix milliseconds by the metastore's clock. */
   readonly requestedMs: number;
@@ -40,7 +40,7 @@ export function tenantDeletedMs(deletions: readonly DeletionScope[]): number {
   return deletions.filter(deletesTenant).reduce((latestMs, { endMs }) => Math.max(latestMs, endMs), 0);
 }
 
-/** Returns false only if the deletion certainly spares all profiles in `extent`. */
+/** Returns whether a deletion may affect any profile in `extent`. If in doubt, it returns true. */
 export function mayCover(deletion: DeletionInForce, { startMs, endMs, valuesOf }: ProfileExtent): boolean {
   if (deletesTenant(deletion)) return true;
   if (startMs >= deletion.endMs || endMs < deletion.startMs) return false;

@@ -80,10 +80,7 @@ export interface MergeInput<Sink extends ByteSink> {
 
 /** The user-requested deletions that a merge applies. */
 export interface MergeDeletions {
-  /**
-   * All active deletions that affect the source blocks and have a sequence number no greater than
-   * {@link upTo}.
-   */
+  /** All active deletions that affect the sources, up to the sequence number {@link upTo}. */
   readonly list: readonly DataDeletion[];
   /**
    * The sequence number of the latest deletion that this merge takes into account. It is recorded
@@ -103,24 +100,15 @@ export interface MergedBlock<Sink extends ByteSink> {
   readonly sink: Sink;
 }
 
-/**
- * The result of a merge. The row counts satisfy `rowsIn = rowsOut + duplicateRows + deletedRows +
- * summedRows`.
- */
+/** The row counts satisfy `rowsIn = rowsOut + duplicateRows + deletedRows + summedRows`. */
 export interface MergeResult<Sink extends ByteSink> {
-  /**
-   * The output blocks, sorted by tenant. There is one block for each tenant that still has rows
-   * after deletions.
-   */
+  /** One block for each tenant that still has rows after deletions, sorted by tenant. */
   readonly outputs: readonly MergedBlock<Sink>[];
   readonly rowsIn: number;
   readonly rowsOut: number;
   /** The number of duplicate rows that were dropped. */
   readonly duplicateRows: number;
-  /**
-   * The number of rows that deletions removed, by tenant. Tenants with no deleted rows have no
-   * entry.
-   */
+  /** The number of rows that deletions removed, for each tenant that lost any. */
   readonly deletedRows: ReadonlyMap<string, number>;
   /** The number of rows eliminated by downsampling, which sums the rows in the same time bucket. */
   readonly summedRows: number;
@@ -128,9 +116,7 @@ export interface MergeResult<Sink extends ByteSink> {
   readonly bytesRead: number;
 }
 
-/**
- * An output block whose datasets have been written, but which still needs its metadata and trailer.
- */
+/** An output block that has all its datasets, but no metadata and trailer yet. */
 interface WrittenOutput<Sink extends ByteSink> {
   readonly tenant: string;
   readonly sink: Sink;

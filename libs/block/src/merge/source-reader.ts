@@ -17,17 +17,12 @@ export function isReadWhole(block: { sizeBytes: number; datasets: readonly unkno
 export class SourceReader {
   readonly #meta: BlockMeta;
   readonly #reader: RangeReader;
-  /**
-   * The cached bytes of all datasets in the block. This is only used for blocks that are fetched in
-   * a single request, and is set by the first read.
-   */
+  /** The bytes of all datasets, if the block is small enough to be fetched in one request. */
   #whole: Promise<Uint8Array> | undefined;
   #bytesRead = 0;
   readonly #maxPrefetchedBytes: number;
 
-  /**
-   * @param maxPrefetchedBytes - samples of up to this size are fetched with the rest of a dataset.
-   */
+  /** @param maxPrefetchedBytes - samples up to this size are fetched with their dataset. */
   constructor(meta: BlockMeta, reader: RangeReader, maxPrefetchedBytes: number) {
     this.#maxPrefetchedBytes = maxPrefetchedBytes;
     this.#meta = meta;

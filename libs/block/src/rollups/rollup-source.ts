@@ -45,7 +45,7 @@ interface SourceSamples {
 }
 
 /**
- * Drawing from each row separately lets random errors add up. So we draw this many times the wanted
+ * Sampling each row independently lets random errors add up. So we draw this many times the wanted
  * samples, and `downsample` later reduces them in a way that cancels errors.
  */
 const OVERSAMPLING_FACTOR = 16;

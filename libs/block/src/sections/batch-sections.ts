@@ -47,7 +47,7 @@ export function decodeBatches(bytes: Uint8Array, dataset: DatasetMeta): ProfileC
   return checkCounts(entriesOf(bytes, "batches").map(decodeProfileColumns), dataset);
 }
 
-/** Returns the counts that the metadata of a dataset records. */
+/** Adds up the series, rows and samples of batches, for the metadata of their dataset. */
 export function countsOf(
   batches: readonly ProfileRows[],
 ): Pick<DatasetMeta, "seriesCount" | "profileCount" | "sampleCount"> {

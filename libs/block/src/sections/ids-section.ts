@@ -1,8 +1,7 @@
 /**
  * The `ids` section tells which pages of samples may have a span, trace or profile ID. It is a hash
  * table of pieces with their own checksums, so a lookup takes one small read. Like a Bloom filter,
- * it may name a page that lacks the ID, but never leaves out one that has it. See
- * docs/internals/block-format.md.
+ * it has false positives, but no false negatives. See docs/internals/block-format.md.
  */
 import { crc32 } from "node:zlib";
 import { DataLossError } from "@hearth/errors";
@@ -19,13 +18,13 @@ export const ANY_SPAN: Uint8Array = new Uint8Array(8);
 const ID_LABELS = new Set(["span_id", "trace_id", "profile_id"]);
 const PIECE_BYTES = 4096;
 const CRC_BYTES = 4;
-/** An entry takes two bytes, and some pieces get more than their share. */
+/** A piece fits about 2,000 entries of two bytes. This leaves room for an uneven distribution. */
 const ENTRIES_PER_PIECE = 1900;
-/** About one page in this many is named for an ID that it lacks. */
+/** Sets the false positive rate: a lookup returns about one in this many pages without the ID. */
 const SLOTS_PER_ENTRY = 4096;
 /**
- * Pages beyond these limits are named for every ID. That keeps the writer's memory below 50 MiB,
- * and lets a piece list an ID that all pages have.
+ * Pages beyond these limits are not indexed, so every lookup returns them. That keeps the writer's
+ * memory below 50 MiB, and lets a piece list an ID that all pages have.
  */
 const MAX_LISTED = { hashes: 2 ** 23, pages: 4000 };
 
@@ -140,12 +139,12 @@ function encodePiece(
   const writer = new SectionWriter();
   for (const count of [pageCount, fractions.length, slotCount, entries.length]) writer.uint(count);
   for (let i = 0, last = 0; i < entries.length; last = entries[i++]!) writer.uint(entries[i]! - last);
-  // With fewer slots, a crowded piece takes less space and names more pages in vain.
+  // An overfull piece is encoded again with fewer slots, at the price of more false positives.
   const fits = CRC_BYTES + writer.length <= PIECE_BYTES;
   return fits ? writer.written() : encodePiece(fractions, { pageCount, slotCount: Math.ceil(slotCount / 2) });
 }
 
-/** The whole part of the result is the piece, and the fraction gives the slot in it. */
+/** The integer part of the result is the piece, and the fraction gives the slot in it. */
 function placeOf(hash: number, pieceCount: number): number {
   return (hash / 2 ** 32) * pieceCount;
 }

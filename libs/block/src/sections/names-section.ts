@@ -23,10 +23,7 @@ export function decodeNames(bytes: Uint8Array, memory: Memory = heap): StringCol
   return names;
 }
 
-/**
- * Writes a list of strings: first the count, then each string's length, and finally the
- * concatenated bytes.
- */
+/** Writes a list of strings: the count, each string's length, and the concatenated bytes. */
 export function writeStrings(writer: SectionWriter, { bytes, offsets }: StringColumn): void {
   writer.uint(offsets.length - 1);
   for (let i = 1; i < offsets.length; i++) writer.uint(offsets[i]! - offsets[i - 1]!);

@@ -113,7 +113,7 @@ export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samp
 
 /**
  * Like {@link decodeProfiles}, for a reader that needs no samples. It skips half of the columns, so
- * its rows seem to have no samples and no period.
+ * its rows seem to have no samples and no period. It throws the same errors.
  */
 export function decodeTotals(bytes: Uint8Array, seriesCount: number): RowColumns {
   const columns = decodeParquet(bytes, "profiles", SAMPLE_COLUMNS);
@@ -160,7 +160,7 @@ function rowsOf(columns: ParquetColumns, firstSample: Uint32Array, period: Float
   };
 }
 
-/** Gathers what the rows say about their pages. A page ends with the last entry that a row uses. */
+/** Derives the list of pages from the rows. A page ends with the last entry that a row uses. */
 function pagesOf(
   { count, firstSample }: RowColumns,
   positions: RowPositions,

@@ -45,7 +45,7 @@ export function pageColumns({ stacktrace, value, spanId, traceId }: SampleColumn
   return columns;
 }
 
-/** The optional columns come in groups of 1, 2 and 4, so their number tells which a page has. */
+/** Optional columns come in groups of 1, 2 and 4, so their count is a bit mask of the groups. */
 function columnTypes(columnCount: number): ColumnType[] {
   const optional = columnCount - 2;
   const types: ColumnType[] = [

@@ -59,9 +59,7 @@ export function decodeSymbols(bytes: Uint8Array, names: StringColumn, memory: Me
   return symbols;
 }
 
-/**
- * Returns what the metadata of a dataset records about its symbols. There may be one set per batch.
- */
+/** Returns the counts of symbols for a dataset's metadata, added up over its batches. */
 export function symbolCounts(
   parts: readonly { readonly symbols: Symbols }[],
 ): Pick<DatasetMeta, "stacktraceCount" | "symbolBytes"> {
@@ -156,10 +154,7 @@ function readFunctions(reader: SectionReader, memory: Memory): FunctionColumns {
   return { name, systemName, filename, startLine };
 }
 
-/**
- * Writes the locations with delta-encoded addresses. The deltas are small because the locations are
- * sorted by address.
- */
+/** Addresses are delta-encoded. The deltas are small, because locations are sorted by address. */
 function writeLocations(writer: SectionWriter, locations: LocationColumns): void {
   const { mapping, addressLow, addressHigh, firstLine, isFolded } = locations;
   const count = mapping.length;

@@ -25,9 +25,7 @@ import {
 
 const HALVINGS = 5;
 
-/**
- * Queries rarely select a whole dataset, so errors must cancel within time windows of this length.
- */
+/** Queries rarely select a whole dataset, so errors must cancel within windows this long. */
 const WINDOW_MS = 20 * 60_000;
 
 /** Downsampling needs the time and the profile type of each row. */

@@ -53,10 +53,7 @@ export class PageSampler {
     this.#valueCount = valueCount;
   }
 
-  /**
-   * Returns a function that must be called for each selected row. See
-   * {@link RetainedSampleList.draw}.
-   */
+  /** Returns a function to call for each selected row. See {@link RetainedSampleList.draw}. */
   open(
     { rows, selected, samples }: SamplePage,
     series: readonly Series[],
@@ -75,7 +72,8 @@ export class PageSampler {
     this.#updateSamplingIntervals();
     return (row, key, order) => {
       const type = typeOf(row);
-      // Growing values stay above their mean and are all picked. Past this limit, a row gets one.
+      // If values keep growing, the interval lags behind and too many samples are retained. To
+      // bound the memory, each further row then retains only one.
       const isCoarsest = this.retained.count > 2 * MAX_RETAINED_SAMPLES || rows.total.high?.[row];
       const samplingInterval = isCoarsest ? Infinity : type.samplingInterval;
       const seed = seedOf(rows, row, type.rowCount++);

@@ -36,10 +36,7 @@ export async function fetchRetainedSamples(
   );
 }
 
-/**
- * Turns the retained samples of the selected rows into a page. They add up to exactly each row's
- * total.
- */
+/** Turns the selected rows' retained samples into a page. They add up to each row's exact total. */
 export function pageOfRetainedSamples(
   retained: RetainedSamples,
   rows: RowColumns,

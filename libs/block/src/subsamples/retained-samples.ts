@@ -8,10 +8,7 @@ import { grown } from "@hearth/columns";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import { stableMix } from "@hearth/symbols";
 
-/**
- * The retained samples of all rows of a dataset. A stack trace that was picked repeatedly has one
- * entry.
- */
+/** The retained samples of all rows. A stack trace that was drawn repeatedly has one entry. */
 export interface RetainedSamples {
   /** The entries of row `i` are `[first[i], first[i + 1])`, sorted by stack trace. */
   readonly first: Uint32Array;
@@ -30,14 +27,16 @@ export interface RetainedSamples {
  */
 export const EPSILON = 1e-9;
 
-/** Fixing the number of retained samples before drawing them is what makes small rows unbiased. */
+/**
+ * Returns how many samples a row retains. Fixing that before the draw keeps small rows unbiased.
+ */
 export function retainedCountOf(total: number, samplingInterval: number): number {
   return Math.max(1, Math.ceil(total / samplingInterval - EPSILON));
 }
 
 /**
- * Lays values end to end, and picks at even steps from a random start (systematic sampling). Each
- * value is replaced with how often it was picked. These numbers add up to `count`.
+ * Systematic sampling: lays the values end to end, and picks at even steps from a random start.
+ * Each value is replaced with how often it was picked. These numbers add up to `count`.
  *
  * @param total - must be the result of {@link sumOf}, and above 0.
  */
@@ -119,9 +118,7 @@ export class RetainedSampleList {
       if (values[i]! > 0) this.#push(key, stacktrace[first + order[i]!]!, (values[i]! * total) / count);
   }
 
-  /**
-   * Adds the retained samples of a row under `key`. `numberOf` gives its stack traces new numbers.
-   */
+  /** Adds the retained samples of a row under `key`. `numberOf` renumbers its stack traces. */
   addRow(retained: RetainedSamples, row: number, key: number, numberOf?: Uint32Array): void {
     const { first, stack, weight } = retained;
     this.#recordRow(key, retained.samplingInterval[row]!, retained.frameless[row]!);

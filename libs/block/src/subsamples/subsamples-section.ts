@@ -10,12 +10,10 @@ import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
 import { sectionOf } from "../dataset-reader.ts";
 import type { RetainedSamples } from "./retained-samples.ts";
 
+/** Says where a subsample is stored. Its content is read with `fetchRetainedSamples`. */
 export interface Subsample {
   readonly stacktraceCount: number;
-  /**
-   * The `names` and `symbols` that the retained samples refer to. Several subsamples may have the
-   * same.
-   */
+  /** The `names` and `symbols` of the retained samples. Several subsamples may share them. */
   readonly symbols: readonly Section[];
   readonly types: readonly SubsampledType[];
 }

@@ -25,8 +25,7 @@ import { downsample } from "./downsample.ts";
 const MAX_SHARE = 0.6;
 
 /**
- * Opening a subsample costs about as much as reading this many entries, so none needs to be
- * smaller.
+ * Opening a subsample costs as much as reading about this many entries, so none need be smaller.
  */
 const FEW_ENTRIES = 256;
 

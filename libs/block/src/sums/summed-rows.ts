@@ -25,7 +25,7 @@ import { PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import { sequence } from "../subsamples/retained-samples.ts";
 import { typedRows } from "../typed-rows.ts";
 
-/** Some rows of a dataset, and the time that each stands for. */
+/** Some rows of a dataset, and the time interval that each covers. */
 export interface MeasuredRows {
   readonly index: SeriesIndex;
   readonly rows: RowColumns;
@@ -39,7 +39,9 @@ export interface MeasuredRows {
 /** Sums that are sorted by series and time. They have no samples, periods or profile IDs. */
 export interface BuiltSums extends ProfileRows {
   readonly droppedLabels: readonly string[];
-  /** A series number per sum. It is equal for sums of one interval that share profiles. */
+  /**
+   * For each sum, a series that identifies all sums of its interval that have profiles in common.
+   */
   readonly linkedSeries: Uint32Array;
   /** The number that {@link RowSummer.add} has returned for each sum. */
   readonly keys: Uint32Array;
@@ -51,12 +53,12 @@ interface Sum {
   lastMs: number;
   low: number;
   high: number;
-  /** Here, a profile counts once for each of its rows. */
+  /** The number of profiles, in which one with several rows counts once per row. */
   rowProfiles: number;
   durationSumMs: number;
   /** For a gauge, the sum of each value times its duration. */
   area: number;
-  /** Here, a profile counts in only one of the sums that it went into. */
+  /** The number of profiles, in which one that went into several sums counts only in the first. */
   ownProfiles: number;
 }
 

@@ -41,9 +41,7 @@ interface SummedPlace {
   readonly minTimeMs: number;
 }
 
-/**
- * A profile's hash has its minute in the upper 20 bits, so minutes two years apart look the same.
- */
+/** The upper 20 bits of a profile's hash are its minute, which wraps around after two years. */
 const MINUTE_FACTOR = 2 ** 32;
 const HASH_RANGE = 2 ** 52;
 
@@ -129,7 +127,11 @@ export function encodeSummedRows(
   return { kind, raw: writer.written(), compression: "normal" };
 }
 
-/** @throws {DataLossError} if the section is corrupt. */
+/**
+ * Decodes the section `minutes` or `hours` into rows with totals and counts, but without samples.
+ *
+ * @throws {DataLossError} if the section is corrupt.
+ */
 export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedPlace): SummedRows {
   const reader = new SectionReader(bytes, kind);
   const index = decodeSeriesSection(reader.bytes(reader.uint()));

@@ -11,9 +11,7 @@ import { heap, type Memory } from "../arena.ts";
  * never overflows or fails, and the result does not depend on the order of the operands.
  */
 
-/**
- * The base (2^52) at which values are split into two parts, so that `value = high * WORD + low`.
- */
+/** The base at which values are split, so that `value = high * WORD + low`. */
 export const WORD = 2 ** 52;
 
 /** The high part of {@link LARGEST}. The corresponding low part is `WORD - 1`. */
@@ -25,10 +23,7 @@ export const LARGEST = 2n ** 63n - 1n;
 export interface ExactColumn {
   /** The low 52 bits of each value, so that `0 <= low < 2^52`. */
   readonly low: Float64Array;
-  /**
-   * The high part of each value, or undefined if all high parts are zero. The array has the same
-   * length as `low`.
-   */
+  /** The high part of each value in `low`, or undefined if all high parts are zero. */
   readonly high: Float64Array | undefined;
 }
 

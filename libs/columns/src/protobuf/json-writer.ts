@@ -22,12 +22,7 @@ export class JsonWriter {
   /** Whether the next element needs a comma before it. */
   #follows = false;
 
-  /**
-   * Creates an empty writer.
-   *
-   * @param checkSize - gets the size written so far whenever the buffer must grow. It can throw to
-   *   enforce a limit.
-   */
+  /** @param checkSize - gets the size so far when the buffer must grow, and may throw. */
   constructor(capacity = 1024, checkSize?: (sizeBytes: number) => void) {
     this.#checkSize = checkSize;
     this.#bytes = new Uint8Array(capacity);
@@ -57,20 +52,14 @@ export class JsonWriter {
     this.#begin(0x7b);
   }
 
-  /**
-   * Writes a 64-bit integer field, or nothing if the value is 0. The absolute value must be below
-   * 2^53.
-   */
+  /** Writes a 64-bit integer field between -2^53 and 2^53, or nothing if the value is 0. */
   number(name: string, value: number): void {
     if (value === 0) return;
     this.#name(name);
     this.element(value);
   }
 
-  /**
-   * Writes an unsigned 64-bit integer field from its two 32-bit halves, or nothing if the value is
-   * 0.
-   */
+  /** Writes an unsigned 64-bit field from its two 32-bit halves, or nothing if the value is 0. */
   wide(name: string, low: number, high: number): void {
     if (high === 0) return this.number(name, low);
     this.#name(name);
@@ -94,9 +83,7 @@ export class JsonWriter {
     this.#follows = true;
   }
 
-  /**
-   * Writes a 64-bit integer as a list element. Pass a bigint if the absolute value is 2^53 or more.
-   */
+  /** Writes a 64-bit integer as a list element. From ±2^53 on, pass a bigint. */
   element(value: number | bigint): void {
     if (typeof value === "bigint" || value < 0) return this.#quoted(String(value));
     this.#reserve(MAX_ELEMENT_BYTES);

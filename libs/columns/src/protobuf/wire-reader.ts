@@ -9,9 +9,7 @@ import {
   WIRE_VARINT,
 } from "./wire-type.ts";
 
-/**
- * The value that `WireReader.uint32` returns when a varint is negative or does not fit in 32 bits.
- */
+/** `WireReader.uint32` returns this for a varint that is negative or exceeds 32 bits. */
 export const SATURATED = 0xff_ff_ff_ff;
 
 export interface WireReaderOptions {
@@ -22,10 +20,7 @@ export interface WireReaderOptions {
    * limit based on the input size applies as well.
    */
   readonly maxEntryCount?: number;
-  /**
-   * The maximum total number of elements in repeated numeric fields, as counted by {@link
-   * WireReader.countListed}.
-   */
+  /** The maximum number of elements in all repeated numeric fields. See `countListed`. */
   readonly maxListedCount?: number;
 }
 
@@ -64,10 +59,7 @@ export class WireReader extends VarintReader {
     if (++this.#entryCount > this.#maxEntryCount) throw this.malformed("it has too many entries");
   }
 
-  /**
-   * Counts one element of a repeated numeric field, and throws if the total exceeds
-   * `maxListedCount`.
-   */
+  /** Counts one element of a repeated numeric field, and throws beyond `maxListedCount`. */
   countListed(): void {
     if (++this.#listedCount > this.#maxListedCount) throw this.malformed("its lists are too long");
   }
@@ -113,10 +105,7 @@ export class WireReader extends VarintReader {
     return high === -1 && this.low >= 0x80_00_00_00 ? this.low | 0 : -0x80_00_00_00;
   }
 
-  /**
-   * Reads a signed 64-bit integer. Returns a number if the value is a safe integer, and a bigint
-   * otherwise.
-   */
+  /** Reads a signed 64-bit integer, as a number if it is a safe integer, and else as a bigint. */
   exactInt64(): number | bigint {
     this.varint();
     const number = (this.high | 0) * 2 ** 32 + this.low;
@@ -178,10 +167,7 @@ export class WireReader extends VarintReader {
     }
   }
 
-  /**
-   * Skips one field value. Returns 1 if the tag opens a group, -1 if it closes a group, and 0
-   * otherwise.
-   */
+  /** Skips one field value. Returns 1 if the tag opens a group, -1 if it closes one, or else 0. */
   #skipValue(tag: number, limit: number): number {
     if (tag >>> 3 === 0) throw this.malformed("a field has the invalid number 0");
     switch (tag & 7) {

@@ -17,12 +17,7 @@ export class WireWriter {
   /** The length of `#bytes`, which is slow to read until V8 has fully optimized the caller. */
   #capacity = 0;
 
-  /**
-   * Creates an empty writer.
-   *
-   * @param checkSize - gets the size written so far whenever the buffer must grow. It can throw to
-   *   enforce a limit.
-   */
+  /** @param checkSize - gets the size so far when the buffer must grow, and may throw. */
   constructor(capacity = 1024, checkSize?: (sizeBytes: number) => void) {
     this.#checkSize = checkSize;
     this.#bytes = new Uint8Array(capacity);
@@ -32,9 +27,7 @@ export class WireWriter {
     return this.#position;
   }
 
-  /**
-   * Writes an unsigned integer field, or nothing if the value is 0. The value must be below 2^53.
-   */
+  /** Writes an unsigned integer field below 2^53, or nothing if the value is 0. */
   number(field: number, value: number): void {
     this.wide(field, value >>> 0, value < TWO_32 ? 0 : Math.floor(value / TWO_32));
   }
@@ -106,8 +99,7 @@ export class WireWriter {
   }
 
   /**
-   * Appends a 64-bit integer to the packed field that was opened with `begin`. The value is passed
-   * as two 32-bit halves.
+   * Appends a 64-bit integer, given as two 32-bit halves, to the packed field opened by `begin`.
    */
   element(low: number, high: number): void {
     this.#reserve(MAX_VARINT_BYTES);

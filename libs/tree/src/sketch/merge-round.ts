@@ -36,7 +36,8 @@ const TOLERANCE = 2 ** -40;
 const MIN_WIDTH = 2 ** -32;
 
 /**
- * Adds up the sketches of a round, and finds out whether they determine the result.
+ * Adds up the sketches of a round, and finds out whether they determine the largest nodes exactly.
+ * The protocol follows TPUT, a distributed top-k algorithm (Cao and Wang, 2004).
  *
  * @throws {InvalidArgumentError} if too many nodes tie for the last place.
  * @throws {DataLossError} if a sketch or the candidates cannot be decoded.
@@ -111,9 +112,9 @@ function ranksOf(
 }
 
 interface Thresholds {
-  /** Every node of this rank or more must be found. */
+  /** Every node with at least this weighted total must be found. */
   readonly sought: number;
-  /** Up to `tieCount` nodes between this rank and `sought` are kept too. */
+  /** Up to `tieCount` nodes between this total and `sought` are kept too. */
   readonly tied: number;
   readonly tieCount: number;
 }

@@ -47,11 +47,14 @@ const PARENT_MARGIN = 1.5;
 
 const NO_NODE = 0xffff_ffff;
 
-/** Adds up call trees in bounded memory. */
+/**
+ * Adds up call trees in bounded memory, keeping the heavy hitters and error bounds as in lossy
+ * counting (Manku and Motwani, 2002).
+ */
 export class SketchBuilder {
   readonly #options: SketchOptions;
   #sum = new SketchNodes();
-  /** The share of each candidate's children examined so far. These nodes are first in `#sum`. */
+  /** The share of each candidate's children examined so far. Candidates are first in `#sum`. */
   readonly #examinedShares: Float64Array = new Float64Array(0);
   readonly #pathHashes: Int32Array;
 
@@ -111,9 +114,8 @@ export class SketchBuilder {
   }
 
   /**
-   * Adds a tree in the first round. A heavy node is opened, which means that its children are added
-   * too. A light node stays closed: it gets its whole total, but we don't note how that divides
-   * among the node and its descendants. Such a total is called hidden.
+   * Adds a tree in the first round. For a heavy node, its children are added too. A light node only
+   * gets its total, so how that divides among its descendants stays `hidden`.
    */
   #addHeavy(partial: SketchInput, totals: ExactColumn): void {
     const { parent, name, self } = partial;
@@ -125,8 +127,8 @@ export class SketchBuilder {
     const own = new Uint32Array(parent.length).fill(NO_NODE, 1);
     let hidden = new Float64Array(0);
     // Siblings with the same name become one node of the sketch. We add the heavy nodes in a first
-    // pass, so that a light sibling finds that node open already. In the other order, it would hide
-    // its total there, and make a heavy node inexact.
+    // pass, so that a light sibling finds that node with its children. In the other order, it would
+    // hide its total there, and make a heavy node inexact.
     for (const least of heavy > 1 ? [heavy, 1] : [1]) {
       for (let node = 1; node < own.length; node++) {
         const above = own[parent[node]!]!;
@@ -154,7 +156,7 @@ export class SketchBuilder {
     return kthLargestOf(totals, Math.max(SKETCH_MARGIN * maxNodes, count));
   }
 
-  /** Adds the candidates, and all that lies below those of their children that are examined. */
+  /** Adds the candidates, and the subtrees of those children whose hash this round examines. */
   #addSlices({ names, parent, name, self }: SketchInput, totals: ExactColumn, width: number): void {
     const sum = this.#sum;
     const examinedShares = this.#examinedShares;
@@ -177,10 +179,7 @@ export class SketchBuilder {
     }
   }
 
-  /**
-   * Returns a function that hashes the path to a candidate's child, alike in all rounds and
-   * backends.
-   */
+  /** Returns a hash function for the path to a candidate's child, equal in all processes. */
   #hasher({ bytes, offsets }: TreeNodes["names"]): (candidate: number, name: number) => number {
     const hashes = new Int32Array(offsets.length);
     return (candidate, name) => {

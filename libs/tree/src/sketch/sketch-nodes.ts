@@ -62,7 +62,7 @@ export class SketchNodes {
     this.bound({ maxError, maxOmittedChild });
   }
 
-  /** Gives new nodes the bounds that they had while they were omitted, and then adds `more`. */
+  /** Gives each new node its parent's `maxOmittedChild` as its bounds, and then adds `more`. */
   bound(more?: Sketch["bounds"]): void {
     const { parent, count } = this.nodes;
     const maxError = (this.maxError = grown(this.maxError, count));

@@ -45,9 +45,7 @@ export interface EncodedSketch {
 export interface Candidates {
   /** The candidates, as an encoded tree without values. */
   readonly tree: Uint8Array;
-  /**
-   * A double for each node. The children with a lower hash are candidates, or known to be light.
-   */
+  /** A double per node. Its children with a lower hash are candidates, or known to be light. */
   readonly examinedShares: Uint8Array;
   readonly width: number;
 }
@@ -55,6 +53,7 @@ export interface Candidates {
 /** Bounds are sent with single precision. This factor makes sure that rounding cannot lower one. */
 const ROUND_UP = 1 + 2 ** -22;
 
+/** Encodes a sketch for the frontend. Bounds are rounded up to single precision. */
 export function encodeSketch({ tree, bounds }: Sketch): EncodedSketch {
   const count = bounds ? tree.parent.length : 0;
   const floats = new Float32Array(2 * count);

@@ -13,9 +13,9 @@ import type { IdLookup } from "./id-lookup.ts";
  */
 export interface Needs {
   readonly rows?: boolean;
-  /** Whether the query is a chart for which `DatasetSource.totals` will do, without `weights`. */
+  /** Whether the query is a chart that needs only the totals of rows, and prorates them itself. */
   readonly onlyTotals?: boolean;
-  /** Thins out the selected rows before anything else is read. */
+  /** Returns a subset of the selected rows. It is called before any samples are read. */
   readonly chooseRows?: ((rows: RowColumns, selected: Uint32Array) => Uint32Array) | undefined;
   /** The IDs that the query looks for. */
   readonly ids?: IdLookup | undefined;
@@ -23,11 +23,9 @@ export interface Needs {
   readonly samples?: boolean;
   /** Whether the query needs `Selection.calls`. */
   readonly calls?: boolean;
-  /**
-   * Whether a dataset that is too large for the shared table may have `stacks` in place of `calls`.
-   */
+  /** Whether a dataset too large for the shared table may have `stacks` in place of `calls`. */
   readonly buildsOwnCalls?: boolean;
-  /** Whether it sums nothing by the nodes of `calls`, so that equal stacks need not be merged. */
+  /** Whether the query only tests stacks for functions, so equal stacks need not be merged. */
   readonly onlyMatchesStacks?: boolean;
   /** Whether the query needs `Selection.stacks`. */
   readonly symbols?: boolean;
@@ -40,7 +38,7 @@ export function readsSamples({ samples, calls, symbols }: Needs): boolean {
 /** The stack traces of a dataset, as entries of a table. */
 export interface IndexedStacks<View> {
   readonly table: { readonly count: number; view(): View };
-  /** Whether it is the thread's table, and the same for the whole leaf, or the dataset's own. */
+  /** True if the table is shared by the thread's datasets, false if it is this dataset's own. */
   readonly isShared: boolean;
   /** The entry of each stack trace. */
   readonly numberOf: Uint32Array;

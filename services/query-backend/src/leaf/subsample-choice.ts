@@ -15,8 +15,8 @@ export interface Sampling {
 
 /**
  * The errors of a subsample's rows largely cancel out if all rows are read. They do so less if the
- * range cuts the dataset, so we divide its limit on the sampling interval by this factor. See
- * docs/internals/long-ranges.md#subsamples.
+ * range covers only part of the dataset, so we divide its limit on the sampling interval by this
+ * factor. See docs/internals/long-ranges.md#subsamples.
  */
 const PARTIAL_READ_DIVISOR = 3;
 /**
@@ -34,7 +34,9 @@ interface DatasetSelection {
   readonly selected: Uint32Array;
 }
 
-/** Chooses among the subsamples of a dataset, and prices them. Planning and reads both use it. */
+/**
+ * Predicts the cost of each subsample of a dataset and chooses one, for dry runs and real reads.
+ */
 export class SubsampleChoice {
   /** The times of the first and last selected profile. */
   firstMs = Infinity;
@@ -62,7 +64,8 @@ export class SubsampleChoice {
       request.downsampling?.rolledUp.some(
         (span) => span.startMs <= meta.maxTimeMs && span.endMs > meta.minTimeMs,
       );
-    // Each step of a chart cuts its datasets, so those at the ends of the range are no different.
+    // Each step of a chart covers only part of a dataset, so the ends of the range are no
+    // different.
     const isChart = request.queries.some((query) => query.case === "timeSeries");
     this.#intervalDivisor = isPartial && !isRollup && !isChart ? PARTIAL_READ_DIVISOR : 1;
 
@@ -95,10 +98,7 @@ export class SubsampleChoice {
     return this.#isRollup ? (this.#options[0]?.samplingInterval ?? Infinity) : 0;
   }
 
-  /**
-   * Returns the cheapest way to read the dataset with at most this sampling interval, or else the
-   * finest.
-   */
+  /** Returns the cheapest option with at most this sampling interval, or else the finest. */
   choose(maxSamplingInterval: number): Sampling & { readonly costMs: number } {
     const limit = Math.max(this.finestSamplingInterval, maxSamplingInterval / this.#intervalDivisor);
     const stored = this.#options.findLast(({ samplingInterval }) => samplingInterval <= limit);

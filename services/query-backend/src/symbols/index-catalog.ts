@@ -15,7 +15,7 @@ import type { SectionCache } from "../leaf/fetch/section-cache.ts";
 export const FRESH_MS = 3_000;
 /** Pages are small, so we fetch an index in pieces of this size. */
 const CHUNK_BYTES = 256 << 10;
-/** Pages of an index are cached under this compaction level, to stay as long as a block's data. */
+/** Index pages are cached with this compaction level, so that they expire like a block's data. */
 const LEVEL = 1;
 const STATE_BYTES = 512;
 const BUILD_ID_BYTES = 128;
@@ -110,7 +110,7 @@ export class IndexCatalog {
     };
   }
 
-  /** Caches a value until the current period of `freshMs` ends. Later, the cache drops it. */
+  /** Caches a value for at most `freshMs`, by putting the current period into its key. */
   #recent<T>(
     name: string,
     freshMs: number,

@@ -35,18 +35,12 @@ interface SentBlock {
 /** The number of sweeps that unused metadata survives. Segments are soon merged away. */
 const IDLE_SWEEPS = { segment: 4, block: 40 };
 
-/**
- * Runs on the main thread and tracks which block metadata has already been sent to a particular
- * worker thread.
- */
+/** Runs on the main thread, and tracks which block metadata one worker thread has been sent. */
 export class BlockSender {
   #next = 0;
   #knownBytes = 0;
   #forgotten: number[] = [];
-  /**
-   * The blocks that have been sent to the worker thread. Each key consists of a block's ID and its
-   * dataset offsets.
-   */
+  /** The blocks that have been sent, keyed by their ID and their dataset offsets. */
   readonly #byName = new Map<string, SentBlock>();
   /**
    * A fast path for `#byName`, keyed by object identity. It helps when the metastore runs in the

@@ -1,4 +1,4 @@
-/** The shared memory has a word for waking threads, the present limit, and each thread's use. */
+/** Layout of the shared memory: a word to wake threads, the current limit, each thread's usage. */
 const WAKE_WORD = 0;
 const LIMIT_WORD = 1;
 const FIRST_THREAD_WORD = 2;
@@ -7,7 +7,7 @@ const FIRST_THREAD_WORD = 2;
  * new data, and reading those again for every query would take more memory than keeping them.
  */
 const KEPT_SHARE = 1 / 8;
-/** Uses are stored in this unit, so that they fit into a word. */
+/** Sizes are stored in this unit, so that they fit into 32 bits. */
 const UNIT_BYTES = 1024;
 
 /** What a thread needs to join a {@link CacheBudget}. It can be sent with `postMessage`. */

@@ -9,10 +9,7 @@ export type WorkerCall = LeafCall | SweepCall | PoolCall;
 /** Executes a leaf (a backend's share of a query). The worker replies with a {@link LeafReply}. */
 export interface LeafCall {
   readonly type: "leaf";
-  /**
-   * An encoded `InvokeRequest`. Its block list leaves out any blocks that were already sent to this
-   * thread.
-   */
+  /** An encoded `InvokeRequest`, without the blocks that this thread has already been sent. */
   readonly request: Uint8Array;
   readonly blocks: Omit<PackedBlocks, "unknown">;
   /** Whether the leaf is predicted to need little memory. */

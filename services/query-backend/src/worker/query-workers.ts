@@ -150,10 +150,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
     await this.invoke(request, this.#tasks.signal);
   }
 
-  /**
-   * Terminates the worker threads. Any leaves that are still running fail with an `Unavailable`
-   * error.
-   */
+  /** Terminates the worker threads. Leaves that are still running fail with `Unavailable`. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#tasks.stop();
     await this.#threads[Symbol.asyncDispose]();

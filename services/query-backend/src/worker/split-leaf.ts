@@ -74,7 +74,7 @@ export function threadShareOf(leaf: InvokeRequest, works: readonly LeafWork[]): 
   return { request: { ...leaf, blocks, blockDeletions, queries: leaf.queries.map(unfinished) }, origins };
 }
 
-/** A thread that has only some of the samples must report its tree, and not draw it. */
+/** A thread that has only some of the samples must report its tree, not a finished flame graph. */
 function unfinished(whole: Query): Query {
   const { case: kind, value } = whole.query;
   if (kind !== "tree") return whole;

@@ -33,9 +33,7 @@ const HEARTBEAT_MS = 10_000;
 const LEASE_MS = 3 * HEARTBEAT_MS;
 const RELEASE_TIMEOUT_MS = 1000;
 const SWEEP_INTERVAL_MS = 5 * 60_000;
-/**
- * Attempts are limited, so that a query that crashes frontends cannot crash all of them in turn.
- */
+/** Limits the attempts, so that a query that crashes frontends cannot crash all of them. */
 const MAX_ATTEMPTS = 3;
 const MAX_RUNNING_PER_PROCESS = 100;
 /** When a tenant exceeds these limits, its oldest results are removed to make room. */
@@ -66,9 +64,7 @@ export class AsyncQueries implements AsyncDisposable {
   readonly #tasks: TaskGroup;
   readonly #running = new Set<Attempt>();
   readonly #loads = new KeyedSemaphore(CONCURRENT_LOADS);
-  /**
-   * Starts out true, so that the first sweep removes objects that an earlier process left behind.
-   */
+  /** Starts out true, so that the first sweep removes what an earlier process left behind. */
   #needsSweep = true;
 
   constructor(frontend: QueryFrontend, deps: AsyncQueriesDeps) {

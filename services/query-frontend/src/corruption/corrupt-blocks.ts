@@ -28,10 +28,7 @@ export interface CorruptBlocksDeps {
  * assume that the block has been restored, has expired or is no longer being queried.
  */
 const FORGOTTEN_AFTER_MS = 60 * 60_000;
-/**
- * The maximum number of corrupt blocks that we track. If this many blocks are corrupt, something is
- * wrong with the bucket as a whole.
- */
+/** We track no more blocks than this. Beyond it, something is wrong with the whole bucket. */
 const MAX_BLOCKS = 1_000;
 const RECHECK_MS = 10_000;
 const RECHECK_LIMIT = { ms: 10_000, what: "looking up a corrupt block" };
@@ -48,10 +45,7 @@ export class CorruptBlocks {
     this.#deps = deps;
   }
 
-  /**
-   * Returns the blocks that queries failed to read within the last hour, starting with the most
-   * recently discovered.
-   */
+  /** Returns the blocks that queries failed to read within the last hour, newest entry first. */
   list(): readonly CorruptBlock[] {
     this.#forgetOld();
     return [...this.#blocks.values()].toReversed();

@@ -14,7 +14,7 @@ export interface RepairDeps {
   readonly logger: Logger;
 }
 
-/** A bucket that wrongly reports everything as missing must not have everything built again. */
+/** Limits the damage if the bucket wrongly reports all objects as missing. */
 const MAX_REPAIRS_PER_PERIOD = 16;
 const PERIOD_MS = 10 * 60_000;
 const TIME_LIMIT = { ms: 30_000, what: "giving up derived data" };

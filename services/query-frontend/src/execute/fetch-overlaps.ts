@@ -57,7 +57,8 @@ export async function fetchOverlaps(
     ],
     sections: TIME_SERIES_SECTIONS,
     wholeSums: true,
-    // Only the sums of hours tell pods apart. Most of the budget is left to the query itself.
+    // Sums by minute lack pod labels, so allow only sums by hour. Leave most of the budget to the
+    // query itself.
     allowedDownsampling: allowedDownsampling && {
       reads: "totals",
       hours: true,

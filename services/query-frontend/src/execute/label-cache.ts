@@ -24,10 +24,7 @@ export type LabelQuery =
   | { readonly case: "labelNames"; readonly value: Record<string, never> }
   | { readonly case: "labelValues"; readonly value: { readonly name: string } };
 
-/**
- * Returns a report's label names or values if there are too many of them to cache. Otherwise,
- * returns undefined.
- */
+/** Returns a report's label names or values if they are too many to cache, or else undefined. */
 export function uncacheableLabels({ report }: Report): string[] | undefined {
   if (report.case !== "labelNames" && report.case !== "labelValues") return undefined;
   const strings = report.case === "labelNames" ? report.value.names : report.value.values;
@@ -51,10 +48,7 @@ export class LabelCache {
   }
 }
 
-/**
- * The label names or values found in one block. Each entry is an index into the string table of
- * `CachedLabels`.
- */
+/** The label names or values of one block, as indexes into the strings of `CachedLabels`. */
 type BlockLabels = Uint32Array;
 
 /** The cached per-block results for a single label query. */
@@ -65,7 +59,7 @@ export class CachedLabels {
   readonly #onAdded: (stringsBytes: number) => void;
   #stringsBytes = 0;
 
-  /** Creates an empty entry, which tells `onAdded` its size whenever it has grown. */
+  /** @param onAdded - is called with the entry's size whenever it has grown. */
   constructor(onAdded: (stringsBytes: number) => void) {
     this.#onAdded = onAdded;
   }
@@ -119,10 +113,7 @@ export class CachedLabels {
     return numbers;
   }
 
-  /**
-   * Returns every string that occurs in the cached (`known`) or newly read (`fresh`) labels,
-   * without duplicates.
-   */
+  /** Returns the distinct strings of the cached (`known`) and newly read (`fresh`) labels. */
   union(known: readonly BlockLabels[], fresh: readonly BlockLabels[]): string[] {
     const isIn = new Uint8Array(this.#strings.length);
     for (const lists of [known, fresh]) {

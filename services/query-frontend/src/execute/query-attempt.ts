@@ -58,15 +58,15 @@ import { type MatchedTotals, matchedTotalsOf } from "../matched-totals.ts";
 export interface PlanReader {
   readonly leafCount: number;
   readonly isEstimate: boolean;
-  /** After a read, this says how finely each leaf (one backend's share) was sampled. */
+  /** After a read, the total and the sampling interval of each leaf (one backend's share). */
   readonly estimates: readonly LeafEstimate[];
   /** The number of stack traces in the dataset that has the most, or 0 for an estimate. */
   mostStacks(): number;
-  /** @param maxSamplingInterval - makes an estimate out of a plan that would be exact. */
+  /** @param maxSamplingInterval - if above 0, even an exact plan is read as an estimate. */
   read(query: Query, maxSamplingInterval?: number): Promise<Report[]>;
-  /** After a read of an estimate with a filter by function, this returns what it has found. */
+  /** After an estimate with a filter by function, returns the totals that passed the filter. */
   matched(): MatchedTotals | undefined;
-  /** Returns a finer plan, if the last read has found too few samples and more are affordable. */
+  /** Returns a finer plan if the last read matched too few samples and the budget allows one. */
   refined(): Promise<PlanReader | undefined>;
 }
 
@@ -228,7 +228,7 @@ export class QueryAttempt {
     const { allowedDownsampling } = plan.scope;
     if (!allowedDownsampling || smallest >= samplingInterval * wantedSamplesOf(allowedDownsampling))
       return undefined;
-    // There is no third read, so we allow for the first having found too much.
+    // We refine only once, so use the lower end of the first estimate's margin of error.
     const matched = Math.max(0, smallest - errorOf(smallest, samplingInterval));
     const explanation = create(PlanExplanationSchema);
     const finer = await this.#timed("planningMs", explanation, async () => plan.refine?.(matched) ?? plan);
@@ -353,7 +353,7 @@ export class QueryAttempt {
     return new TimeSlicer(this.#deps.clock).finish(steps, this.signal);
   }
 
-  /** The blocks that it finds hide duplicate eBPF profiles, if the caller prefers other sources. */
+  /** Returns a function that finds blocks, and hides their duplicate eBPF profiles if asked to. */
   #preferredFinder(whole: QueryScope): PlannerDeps["findBlocks"] {
     const { sources } = this.#context;
     const known = sources?.overlaps ?? new Map<string, Overlap[]>();
@@ -376,7 +376,7 @@ export class QueryAttempt {
     return async (scope, window) => {
       const found = await this.#findBlocks(scope, window);
       let { blocks } = found;
-      // Lists of series count nothing, and must show what can be selected.
+      // Label queries sum nothing, and must list every series that can be selected.
       if (!sources || scope.sections === LABEL_SECTIONS || !found.hasEbpf) return blocks;
       for (const tenant of scope.tenants) {
         const overlaps =

@@ -24,7 +24,7 @@ import {
 } from "./query-attempt.ts";
 import type { Layout } from "../plan/lay-out.ts";
 
-/** A backend gets our deadline, and may notice a moment before us that it has passed. */
+/** A timeout after this share of our limit counts as ours: a backend may notice it first. */
 const LIMIT_REACHED_SHARE = 0.95;
 
 type TenantContext = QueryContext & Pick<QueryScope, "tenants">;
@@ -49,7 +49,7 @@ type QueryOfPlan = (leafCount: number) => Query;
 export class QueryExecutor {
   readonly #deps: QueryExecutorDeps;
   readonly #settings: QueryExecutorSettings;
-  /** A list from the index can take tens of megabytes until it is encoded, so few run at a time. */
+  /** Limits concurrent label listings from the metastore, which can take tens of megabytes each. */
   readonly indexLists: KeyedSemaphore = new KeyedSemaphore({ perKey: 1, total: 4 });
   readonly #labelCache = new LabelCache();
   readonly running: RunningQueries;
@@ -125,7 +125,7 @@ export class QueryExecutor {
     }).planExact(scope);
   }
 
-  /** Predicts from which time on the totals of a scope's single rows can be read in `budgetMs`. */
+  /** Returns the earliest start from which reading the totals of all rows fits `budgetMs`. */
   affordableStart(scope: QueryScope, budgetMs: number, context: TenantContext): Promise<number> {
     return this.#withReplanning(context, (attempt) => attempt.affordableStart(scope, budgetMs));
   }
@@ -183,7 +183,7 @@ export class QueryExecutor {
     });
   }
 
-  /** Each attempt but the last rules out some rollups (downsampled copies), or uses the retry. */
+  /** Repeats `work` while it finds further unusable rollups, and once if an object has vanished. */
   async #attempts<T>(context: TenantContext, work: (attempt: QueryAttempt) => Promise<T>): Promise<T> {
     const unusableRollups: string[] = [];
     for (let isRetry = false; ;) {

@@ -12,7 +12,6 @@ export class RunningQueries {
   readonly #running: ResourcePool;
   readonly #watched = new Set<RunningCall>();
 
-  /** Creates a limiter that allows up to `limit` concurrent queries per tenant. */
   constructor(limit: number) {
     this.#running = new ResourcePool({ maxPerKey: limit });
   }

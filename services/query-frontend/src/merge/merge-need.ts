@@ -5,9 +5,7 @@ import type * as mergeTasks from "./merge-worker.ts";
 
 type Task = PoolTask<typeof mergeTasks> | PoolTask<typeof analysisTasks>;
 
-/**
- * The nodes that a result shows become objects, which take this much. Their number has a limit.
- */
+/** The memory for the objects of a result, per byte of input. The node limit caps it. */
 const RESULT_OBJECTS = { perByte: 24, perFlatByte: 8, maxBytes: 24 * 2 ** 20 };
 
 /** Predicts the memory of a merge or an analysis from the size of its partial results. */

@@ -7,8 +7,7 @@ import type { AllowedDownsampling } from "./query-scope.ts";
 export interface LeafDryRun extends Omit<DryRunReport, "$typeName"> {
   readonly total: number;
   /**
-   * The leaf gets a sampling interval that is this many entries of `SAMPLING_INTERVALS` below the
-   * query's.
+   * The leaf's sampling interval is this many entries of `SAMPLING_INTERVALS` below the query's.
    */
   readonly refinement: number;
   /** Whether some datasets could not be read, and may have selected profiles too. */
@@ -42,8 +41,8 @@ export const EXTENDED_BUDGET_MS = 1_000;
  * than one from the coarsest subsamples, so only the cost beyond theirs counts against the budget.
  * docs/internals/long-ranges.md#the-budget has an example.
  *
- * @param matchedTotal - the least value that the result shows, if a first read has measured it.
- *   Until then, we assume a graph of all stacks, or the chart of a function with 1%.
+ * @param matchedTotal - the smallest total after filters, if a first read has measured it. Until
+ *   then, we assume a graph of all stacks, or the chart of a function with 1%.
  */
 export function chooseSamplingInterval(
   dryRuns: readonly LeafDryRun[],

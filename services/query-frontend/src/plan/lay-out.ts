@@ -31,14 +31,14 @@ export interface Layout {
 const USUAL_RETAINED_SHARE = 1 / 16;
 
 /**
- * A step that the range cuts gets a smaller sampling interval, in proportion to what is left of it.
- * We treat it as at least this share of a whole step, which limits how fine its data can get.
+ * A step that lies only partly in the range gets a proportionally smaller sampling interval. We
+ * treat it as at least this share of a whole step, which limits how fine its data can get.
  */
 const MIN_STEP_SHARE = 1 / 64;
 
 /**
- * The last profiles of an hour usually reach at most this far into the next. If the range ends
- * there, a sum cannot tell how much of it lies beyond.
+ * The last profiles of an hour usually last at most this far into the next. If the range ends
+ * within that time, the hour's sum cannot be prorated.
  */
 const USUAL_REACH_MS = 2 * 60_000;
 
@@ -110,7 +110,7 @@ export function* layOutDownsampled(
   return { leaves: leaves.filter((leaf) => hasTime(leaf, scope)), readBytes, rolledUp };
 }
 
-/** A step that the range cuts has less data but needs as many samples, so it is read by itself. */
+/** A partial step at either end needs as many samples from less data, so it is read separately. */
 function spansOf(
   window: TimeSpan,
   { allowedDownsampling }: QueryScope,

@@ -7,14 +7,9 @@ import { linkedShards } from "./linked-shards.ts";
 export interface BlockToRead {
   readonly id: string;
   readonly shard: number;
-  /**
-   * One key for each dataset that the query reads from this block. The key identifies the dataset's
-   * tenant and service.
-   */
+  /** For each dataset that the query reads from this block, a key of its tenant and service. */
   readonly services: readonly string[];
-  /**
-   * The block's time range in Unix milliseconds. Both `minTimeMs` and `maxTimeMs` are inclusive.
-   */
+  /** The block's time range in Unix milliseconds. Both ends are inclusive. */
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
   /** The number of bytes that the query needs from the block, according to the block's metadata. */
@@ -36,10 +31,7 @@ export interface PlanBounds {
   readonly blockCostBytes: number;
   /** The maximum number of leaves in a plan. It must be at least 1. */
   readonly maxLeaves: number;
-  /**
-   * The maximum number of bytes that a query may read, or 0 for no limit. Larger queries are
-   * rejected.
-   */
+  /** A query that would read more bytes than this is rejected. 0 means no limit. */
   readonly maxReadBytes: number;
   /**
    * If set, a service is only divided by time, and only where both sides span at least this long.
@@ -62,9 +54,7 @@ export interface QueryLeaf<B extends BlockToRead> {
 export interface QueryPlan<B extends BlockToRead> {
   /** The leaves of the plan. Together, they read every row of every block exactly once. */
   readonly leaves: readonly QueryLeaf<B>[];
-  /**
-   * The total number of bytes to read. Each block is counted once, even if several leaves read it.
-   */
+  /** The total bytes to read. A block counts once, even if several leaves read it. */
   readonly readBytes: number;
 }
 
@@ -127,10 +117,7 @@ export function readBytesOf(blocks: readonly BlockToRead[], { maxReadBytes }: Pl
   return readBytes;
 }
 
-/**
- * Groups blocks by shard, in ascending shard order. Within each shard, blocks are sorted by start
- * time.
- */
+/** Groups blocks by shard, in ascending order. Each shard's blocks are sorted by start time. */
 function* byShard<B extends BlockToRead>(blocks: readonly B[]): Stepwise<B[][]> {
   const shards = [...Map.groupBy(blocks, ({ shard }) => shard)].sort(([a], [b]) => a - b);
   for (const [, ofShard] of shards) {

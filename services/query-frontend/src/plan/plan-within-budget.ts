@@ -31,9 +31,9 @@ export interface ReadPlan extends Layout {
     readonly minutes: boolean;
     readonly hours: boolean;
   };
-  /** Tells people why this data was chosen. */
+  /** Explains to the user why this data was chosen. */
   readonly reason: string;
-  /** Plans an estimate again, for a result that has turned out to show a value this small. */
+  /** Plans an estimate again, once a read has measured how little passes the filters. */
   readonly refine?: (matchedTotal: number) => Promise<ReadPlan>;
 }
 
@@ -134,7 +134,7 @@ async function planFrom(
   return plan.downsampling ? { ...plan, refine: choose } : plan;
 }
 
-/** Returns the earliest start, to a minute, from which the totals of all rows fit a budget. */
+/** Returns the earliest start (±1 minute) from which reading all row totals fits `budgetMs`. */
 export function* affordableStart(
   blocks: readonly PlannedBlock[],
   scope: QueryScope,
@@ -152,7 +152,9 @@ export function* affordableStart(
   return lateMs;
 }
 
-/** Predicts the cost of an exact result. A rollup has the counts of the data that it repeats. */
+/**
+ * Predicts the cost of an exact result. A rollup's metadata has the counts of its source blocks.
+ */
 function* costOf(
   blocks: readonly PlannedBlock[],
   { range, matchers }: QueryScope,
@@ -190,7 +192,7 @@ function isDownsampled({ meta }: PlannedBlock, { reads, minutes }: AllowedDownsa
  * for only hours in one service, so most blocks of a month need not be opened for it.
  */
 function narrowed(scope: QueryScope, dryRuns: readonly LeafDryRun[]): QueryScope {
-  // The query must meet the unreadable data again, or its result would seem complete.
+  // Keep the unreadable data in scope, or the result would lack its warning and seem complete.
   if (dryRuns.some(({ hasOmissions }) => hasOmissions)) return scope;
   const { startMs, endMs } = dryRunRange(dryRuns);
   const [value, other] = new Set(dryRuns.flatMap(({ services }) => services));

@@ -66,10 +66,7 @@ export function plannedBlock(meta: BlockMeta, sections: readonly SectionKind[]):
   return block;
 }
 
-/**
- * Converts a metastore response to planned blocks and attaches the applicable deletions to each
- * block.
- */
+/** Converts a metastore response to planned blocks, each with the deletions that apply to it. */
 export function* plannedBlocks(
   response: QueryMetadataResponse,
   sections: readonly SectionKind[],

@@ -26,7 +26,7 @@ export interface QueryScope {
   readonly proration?: Proration | undefined;
   /** Rows are read this far outside a prorated range. By default, as far as a profile can last. */
   readonly marginMs?: number | undefined;
-  /** Whether backends probably keep all rows of a leaf, to infer the time that each covers. */
+  /** Whether backends probably buffer all rows of a leaf, to infer their durations. */
   readonly keepsRows?: boolean;
 }
 
@@ -37,7 +37,7 @@ export interface Proration extends TimeSpan {
   readonly includesEnd?: boolean;
 }
 
-/** Describes the downsampled data that can answer a query. */
+/** Describes the downsampled data that a query may read in place of all rows and samples. */
 export interface AllowedDownsampling {
   /** Whether the query needs only the totals of rows, which stay exact, or their samples. */
   readonly reads: "totals" | "samples";
@@ -82,7 +82,7 @@ export function selectsIds({ spanIds, traceIds, profileIds }: IdSelector = {}): 
   return [spanIds, traceIds, profileIds].some((ids) => ids?.length);
 }
 
-/** Leaves that keep their rows are this many times smaller. */
+/** Leaves that buffer their rows are this many times smaller. */
 const LEAF_SIZE_DIVISOR = 8;
 
 export function boundsOf(

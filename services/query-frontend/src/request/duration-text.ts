@@ -6,10 +6,7 @@ const UNITS: readonly (readonly [unit: string, sizeMs: number])[] = [
   ["ms", 1],
 ];
 
-/**
- * Formats a duration as text, such as `7d`, `1d12h` or `1m30s`. Duration settings use the same
- * format.
- */
+/** Formats a duration as in settings, such as `7d`, `1d12h` or `1m30s`. */
 export function durationText(durationMs: number): string {
   let rest = durationMs;
   let text = "";

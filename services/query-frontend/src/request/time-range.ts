@@ -13,10 +13,7 @@ export interface QueryRange {
   readonly endMs: number;
 }
 
-/**
- * The start and end times from a request, in Unix milliseconds. A value of 0 means that the client
- * did not set the field.
- */
+/** The start and end of a request, in Unix milliseconds. 0 means that the client set none. */
 export interface RequestedTimes {
   readonly start: bigint;
   readonly end: bigint;
@@ -85,10 +82,7 @@ function millisOf(time: bigint): number {
   return Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number(time), Number.MAX_SAFE_INTEGER));
 }
 
-/**
- * Returns the hour leading up to `nowMs`, for use as a default when a request does not specify a
- * time range.
- */
+/** Returns the hour before `nowMs`, which is the default for a request without a time range. */
 export function lastHour(nowMs: number): RequestedTimes {
   return { start: BigInt(nowMs - 3_600_000), end: BigInt(nowMs) };
 }

@@ -1,28 +1,17 @@
 import type { RangeReader } from "@hearth/block";
 import { SharedLoads } from "./shared-loads.ts";
 
-/**
- * A contiguous byte range of an object that is fetched in a single request. It usually spans
- * several sections.
- */
+/** A byte range of an object that is fetched in one request, usually for several sections. */
 export interface Extent {
   readonly offset: number;
   readonly end: number;
 }
 
-/**
- * The largest gap between two sections that can still be fetched in one request. Sections that are
- * further apart are fetched separately.
- */
+/** Sections that are further apart than this are fetched in separate requests. */
 const MAX_GAP_BYTES = 64 * 1024;
-/**
- * The maximum size of a request for several sections. A request for just one section may be larger.
- */
+/** The maximum size of a request for several sections. A single section may be larger. */
 const MAX_RANGE_BYTES = 512 * 1024;
-/**
- * The maximum amount of memory that a leaf may use to buffer the ranges fetched from all its
- * blocks.
- */
+/** The memory that a leaf may use to buffer the ranges fetched from all its blocks. */
 const MAX_BUFFERED_BYTES = 16 * 1024 * 1024;
 
 /** Tracks how much memory a query leaf has left for buffering the byte ranges that it fetches. */
@@ -39,10 +28,7 @@ export class BufferBudget {
     return 2 * this.#leftBytes > this.#totalBytes;
   }
 
-  /**
-   * Reserves `bytes` from the budget. If the remaining budget is too small, returns false and
-   * reserves nothing.
-   */
+  /** Reserves `bytes`, or returns false and reserves nothing if too little is left. */
   take(bytes: number): boolean {
     if (bytes > this.#leftBytes) return false;
     this.#leftBytes -= bytes;
@@ -88,12 +74,7 @@ export class CoalescingReader implements RangeReader {
   #isPrefetched = false;
   #fetchedBytes = 0;
 
-  /**
-   * Wraps `reader` so that reads of nearby sections are combined into one request.
-   *
-   * @param wantedRanges - returns the byte ranges that are likely to be needed. It is called once,
-   *   on the first read.
-   */
+  /** @param wantedRanges - is called on the first read, to predict the ranges of all reads. */
   constructor(reader: RangeReader, wantedRanges: () => readonly Extent[], budget: BufferBudget) {
     this.#reader = reader;
     this.#wantedRanges = wantedRanges;
@@ -147,9 +128,7 @@ export class CoalescingReader implements RangeReader {
     return this.#loads.get(range, (loadSignal) => this.#buffer(range, loadSignal), signal);
   }
 
-  /**
-   * Fetches a range and buffers it. Returns undefined without fetching if it exceeds the budget.
-   */
+  /** Fetches and buffers a range. Returns undefined at once if it exceeds the budget. */
   async #buffer(range: Extent, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const sizeBytes = range.end - range.offset;
     if (!this.#budget.take(sizeBytes)) return undefined;

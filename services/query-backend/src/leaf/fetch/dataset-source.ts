@@ -73,9 +73,7 @@ export class DatasetSource {
   readonly #reader: CoalescingReader;
   readonly #cache: SectionCache;
   readonly #faults: KnownFaults;
-  /**
-   * The batches of an unmerged dataset, from which both its samples and its stack traces are taken.
-   */
+  /** The batches of an unmerged dataset, which contain both its samples and its symbols. */
   #batches: readonly ProfileColumns[] | undefined;
   /** These are kept until `release`, because several items may be derived from them. */
   #symbols: readonly Symbols[] | undefined;
@@ -84,11 +82,7 @@ export class DatasetSource {
   /** If this is set, the rows of all other pages appear to have no samples. */
   #wantedPages: readonly number[] | undefined;
 
-  /**
-   * Creates a source for the dataset at index `positions.dataset` in `block`.
-   *
-   * @param deps.reader - the block's reader, which is shared by all datasets in the block.
-   */
+  /** @param deps.reader - the block's reader, which is shared by all datasets in the block. */
   constructor(
     block: BlockMeta,
     positions: { block: number; dataset: number },
@@ -154,7 +148,7 @@ export class DatasetSource {
     return this.#wantedPages?.length === 0;
   }
 
-  /** Narrows the samples to the pages that may have an ID from each list, if that can be told. */
+  /** Restricts later reads to the pages that may have an ID from each list, using the ID index. */
   async findIds(lists: readonly (readonly Uint8Array[])[], signal: AbortSignal): Promise<void> {
     const section = this.meta.sections.find(({ kind }) => kind === "ids");
     if (!section) return;
@@ -198,7 +192,7 @@ export class DatasetSource {
     return this.#item(kind, [kind], (sections) => decodeSummedRows(sections.get(kind)!, place), signal);
   }
 
-  /** Returns a short hash of each profile, which reveals duplicates in other datasets. */
+  /** Returns a short hash of each profile, to find its duplicates in other datasets. */
   async hashes(signal: AbortSignal): Promise<Float64Array> {
     if (hasSection(this.meta, "minutes")) return (await this.sums("minutes", signal)).hashes;
     return this.remember("hashes", async (stop) => profileHashes(await this.rows(stop)), signal);
@@ -282,10 +276,7 @@ export class DatasetSource {
     return { read: async (offset, length) => bytes.subarray(offset - start, offset - start + length) };
   }
 
-  /**
-   * Returns the symbols, of which an unmerged dataset has one set for each batch. They are not
-   * cached.
-   */
+  /** Returns the symbols, without caching them. An unmerged dataset has one set per batch. */
   async symbols(signal: AbortSignal, memory?: Memory): Promise<readonly Symbols[]> {
     await this.#storedSymbols(signal, memory);
     return this.#symbolizedIfPossible((symbolization) => this.#symbolized(symbolization, signal), signal);
@@ -353,7 +344,7 @@ export class DatasetSource {
     ));
   }
 
-  /** Tells the symbols of the subsamples apart in caches. */
+  /** Distinguishes the symbols of the dataset and of each subsample in cache keys. */
   get #symbolsKey(): number {
     return this.sampling?.subsample?.symbols[0]!.offset ?? 0;
   }
@@ -421,7 +412,7 @@ export function itemKey({ id }: Pick<BlockMeta, "id">, { offset }: DatasetMeta, 
 type Sections = ReadonlyMap<SectionKind, Uint8Array>;
 type Decoder<T> = (sections: Sections, signal: AbortSignal) => T | Promise<T>;
 
-/** Keeps a failure of the debug information from being taken for corruption of the block. */
+/** Wraps an error in reading debug information, so that it isn't mistaken for a corrupt block. */
 class SymbolizationError extends Error {}
 
 async function symbolizeAll(

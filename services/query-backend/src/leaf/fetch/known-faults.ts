@@ -1,29 +1,20 @@
 import { DataLossError, NotFoundError } from "@hearth/errors";
 import { scaledLimit, type Clock, RecentMap } from "@hearth/runtime";
 
-/**
- * The reason why part of a block cannot be read: either the data is corrupt or the block's object
- * is missing.
- */
+/** Why part of a block cannot be read: the data is corrupt, or the object is missing. */
 export type Fault = DataLossError | NotFoundError;
 
 export function isFault(error: unknown): error is Fault {
   return error instanceof DataLossError || error instanceof NotFoundError;
 }
 
-/**
- * How long a fault is remembered. After that, we try to read the data again, because the object may
- * have been restored.
- */
+/** After this time, we try to read the data again, because the object may have been restored. */
 const FAULT_TTL_MS = 15_000;
 const CACHE_BYTES = 16 * 2 ** 20;
 /** The memory of an error and its stack trace, without the message. */
 const ERROR_BYTES = 1500;
 
-/**
- * Briefly remembers which data is corrupt or missing, so that queries do not keep trying to read
- * it.
- */
+/** Briefly remembers which data is corrupt or missing, so that queries don't keep reading it. */
 export class KnownFaults {
   readonly #clock: Clock;
   readonly #faults = new RecentMap<string, { readonly fault: Fault; readonly untilMs: number }>(

@@ -18,10 +18,7 @@ export class Omissions {
     this.#faults = faults;
   }
 
-  /**
-   * The omitted datasets, sorted in request order so that the result does not depend on which read
-   * failed first.
-   */
+  /** The omitted datasets in request order, which doesn't depend on which read failed first. */
   get all(): Omission[] {
     return this.#all.toSorted((a, b) => a.block - b.block || a.dataset - b.dataset);
   }

@@ -7,7 +7,7 @@ export const MAX_CACHED_PAGES = 4;
 
 export type Pages<Page> = Iterable<Page> | AsyncIterable<Page>;
 
-/** The buffers of the latest scan, which the next one takes over. */
+/** The buffers of the latest scan, kept for the next one to reuse. */
 let spareArena: Arena | undefined;
 
 /** Tells from its metadata that a dataset has at most {@link MAX_CACHED_PAGES} pages. */

@@ -5,7 +5,7 @@ import { SharedLoads } from "./shared-loads.ts";
 export interface Cacheable<T> {
   readonly value: T;
   readonly sizeBytes: number;
-  /** Samples and symbols are bulk. Series, rows, lists of subsamples and results are not. */
+  /** True for large entries, such as samples and symbols, which are evicted before small ones. */
   readonly isBulk: boolean;
   /** The compaction level of the value's block. */
   readonly level: number;
@@ -40,8 +40,6 @@ export class SectionCache {
   readonly #onAdded: () => void;
 
   /**
-   * Creates an empty cache.
-   *
    * @param budgetBytes - how much memory the entries may use, or 0 to disable caching.
    * @param onAdded - called after an entry was added. It must keep the cache within its budget.
    */

@@ -3,10 +3,7 @@ import { deletedSpans, type CompiledDeletion, type DeletedSpans } from "@hearth/
 import type { RowColumns } from "@hearth/profile";
 import { selectSeries, type SeriesIndex } from "@hearth/labels";
 
-/**
- * Returns the deleted time spans for each series in a dataset, or undefined if no deletion affects
- * the dataset.
- */
+/** Returns the deleted time spans of each series, or undefined if no deletion affects any. */
 export function deletedSpansOf(
   index: SeriesIndex,
   meta: DatasetMeta,

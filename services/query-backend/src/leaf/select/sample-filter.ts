@@ -46,7 +46,7 @@ export class SampleFilter {
     this.dropsSamples = readsSamples(this.needs);
   }
 
-  /** Counts sums of samples that passed. They may come from a cache, so the query must tell us. */
+  /** Adds to the total that passed the filter. The query calls this, since sums may be cached. */
   countMatched({ low, high }: ExactColumn): void {
     if (!this.dropsSamples) return;
     for (let i = 0; i < low.length; i++) this.#matchedTotal += low[i]! + WORD * (high?.[i] ?? 0);

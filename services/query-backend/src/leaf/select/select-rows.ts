@@ -45,9 +45,7 @@ export function selectProfiles(
   return selected.filter(matches);
 }
 
-/**
- * Returns whether the `length` bytes starting at `a[aStart]` equal those starting at `b[bStart]`.
- */
+/** Returns whether the `length` bytes from `a[aStart]` equal those from `b[bStart]`. */
 export function sameBytes(
   a: Uint8Array,
   aStart: number,

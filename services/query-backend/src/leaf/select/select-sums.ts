@@ -25,7 +25,7 @@ export interface WholeMinutes {
   readonly partialMinutes: ReadonlySet<number>;
 }
 
-/** Selects summed rows in place of single ones, wherever they give the same totals. */
+/** Selects stored sums by minute or hour in place of rows, wherever they give the same totals. */
 export class SumSelector {
   readonly #request: LeafRequest;
   readonly #byService: ReadonlyMap<string, readonly DatasetSource[]>;
@@ -56,10 +56,10 @@ export class SumSelector {
   }
 
   /**
-   * Selects the minutes of a block's dataset that the range doesn't cut.
+   * Selects the sums of the minutes that lie entirely within the range.
    *
-   * @returns them and the numbers of the cut minutes, or undefined if single rows must be read
-   *   throughout.
+   * @returns these sums and the minutes that lie only partly within it, or undefined if single rows
+   *   must be read throughout.
    */
   async ofBlock(source: DatasetSource, signal: AbortSignal): Promise<WholeMinutes | undefined> {
     const { startMs, endMs } = this.#request;

@@ -1,7 +1,7 @@
 /**
  * Takes the eBPF profiles that another source duplicates out of summed rows. The frontend sends
- * these overlaps as deletions without a number. Unlike deleted profiles, they need not vanish
- * without a trace, so a sum that is hidden in part keeps the corresponding share of its total.
+ * these overlaps as deletions with the sequence number 0. Unlike a real deletion, an overlap may be
+ * approximate, so a sum that is partly hidden keeps the corresponding share of its total.
  */
 import { type SummedRows } from "@hearth/block";
 import type { CompiledDeletion, DeletedSpans } from "@hearth/block/deletions";
@@ -18,8 +18,8 @@ type Rows = Pick<SummedRows, "index" | "rows">;
 type ShareOf = (row: number) => number;
 
 /**
- * Returns what overlaps leave of the selected sums, or undefined if a rollup lacks their labels.
- * It overwrites `selected`.
+ * Returns the selected sums minus the overlaps, or undefined if a rollup lacks the labels that
+ * these select by. It overwrites `selected`.
  */
 export async function visibleSums(
   sums: SummedRows & { readonly selected: Uint32Array },
@@ -105,7 +105,7 @@ function sharesFrom(
     const interval = key === undefined ? undefined : intervals[key];
     if (!interval?.all) return 1;
     let { visible } = interval;
-    // If an SDK starts within an hour, the chart must change its source just then.
+    // If an SDK starts within an hour, the chart must switch to it at that minute.
     const ms = sums.rows.timeMs[row]!;
     for (const { part, share } of interval.partial) {
       const isRunning = ms >= firstTimeMs![part]! && ms <= timeMs[part]!;

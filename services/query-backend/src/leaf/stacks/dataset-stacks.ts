@@ -11,9 +11,9 @@ const SMALL_SAMPLES = 2 ** 18;
 
 type Table = CallTable | SharedSymbols;
 
-/** Numbers the stack traces of datasets: in the shared tables if they fit, or else in their own. */
+/** Interns the stack traces of datasets: in the shared tables if they fit, or else in their own. */
 export class DatasetStacks {
-  /** Each subsample that is being read has an arena, which a later one of the leaf takes over. */
+  /** The arenas of subsamples that have been read, kept for later ones to reuse. */
   readonly spareArenas: Arena[] = [];
   readonly #tables: LeafTables;
   readonly #needs: Needs;

@@ -20,10 +20,7 @@ export class FrameIdentities {
     ));
   }
 
-  /**
-   * Returns the tree that analyses work on, except that siblings may repeat. See
-   * `identifyFunctions`.
-   */
+  /** Like `identifyFunctions` in `@hearth/analysis`, but leaves equal siblings unmerged. */
   functionsOf({ frames, parent, frame }: CallTree): FunctionTree {
     const identified = Array.from(frames.name, (_, i) => this.of(frames, i));
     return identifyNodes(identified, { parent, name: frame }, { mergesSiblings: false });

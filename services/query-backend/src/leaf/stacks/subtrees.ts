@@ -3,7 +3,7 @@ import type { CallTree } from "../call-table.ts";
 
 /** Extracts small trees from a large one, in time proportional to the size of the small tree. */
 export class Subtrees {
-  /** These map to the tree that is being taken. They are all zeros between calls. */
+  /** These map the large tree's indexes to the small tree's. They are all zeros between calls. */
   #newNode = new Uint32Array(0);
   #newFrame = new Uint32Array(0);
 

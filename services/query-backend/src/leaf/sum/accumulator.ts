@@ -17,7 +17,7 @@ export interface Accumulator {
   add?(selection: Selection): number;
   /** Called after the last page of a dataset. */
   endDataset?(): void;
-  /** Takes the pages in place of `add`, so that the result of a dataset can be cached. */
+  /** Receives the pages instead of `add`, so that each dataset's result can be cached. */
   readonly reducer?: Reducer;
   /** Tells whether the query has exceeded a limit, so that further datasets would be of no use. */
   hasExceededLimit?(): boolean;
@@ -28,6 +28,6 @@ export interface Accumulator {
    * @throws {InvalidArgumentError} if the report exceeds `limit`.
    */
   report(limit: ResponseLimit): LeafReport;
-  /** Called after `report` for an estimate. Returns what passed the filters (`Usage.matched`). */
+  /** Called after `report` for an estimate. Returns the sums that passed the filters. */
   matched?(): MatchedSum[];
 }

@@ -49,7 +49,7 @@ export interface Postponed {
 }
 
 const NO_ROWS = new Uint32Array(0);
-/** This holds the largest subsample that is read ahead, once it is decoded. */
+/** The decoded size of the largest subsample that is read ahead. */
 const SUBSAMPLE_BYTES = 16 << 20;
 
 /**
@@ -164,7 +164,7 @@ async function choiceOf(
   return choice;
 }
 
-/** Returns the place of the dataset's result in the cache, unless it is not worth caching. */
+/** Looks up the dataset's result in the cache. Returns undefined if it is not worth caching. */
 export async function findResult(
   source: DatasetSource,
   selection: Selection,

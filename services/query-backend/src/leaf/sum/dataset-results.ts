@@ -1,12 +1,12 @@
 /*
  * A dashboard repeats its queries over a range that has moved a little, so most datasets give the
- * same result as before. We cache what a query has taken from the samples of each dataset.
+ * same result as before. We cache the sums that a query has computed from each dataset.
  *
  * Such a result depends only on the dataset, its subsample, its debug information, the query and
- * which rows were summed with which weights. Ranges, selectors, deletions and duplicate profiles do
- * nothing but choose those. So we still choose them for every query, which is cheap, and use a
- * result only if it was made from exactly the same ones. A cached result can therefore never differ
- * from an uncached one.
+ * which rows were summed with which weights. Ranges, selectors, deletions and duplicate profiles
+ * only affect those rows and weights. So we still compute these for every query, which is cheap,
+ * and use a result only if it was made from exactly the same ones. A cached result can therefore
+ * never differ from an uncached one.
  */
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
@@ -38,12 +38,12 @@ interface Result {
   /** The rows that were summed. */
   readonly rows: Uint32Array;
   readonly weights: Float64Array;
-  /** The checksum of the rows including duplicates, which predicts whether `rows` will fit. */
+  /** A checksum of the rows before duplicates are dropped. It predicts a cache hit early. */
   readonly checksum: number;
   readonly value: object;
 }
 
-/** The place of one dataset's result in the cache, and what was there when we looked. */
+/** The cache key of one dataset's result, and the entry that was found under it. */
 export interface CacheLookup {
   readonly key: string;
   readonly symbolizationKey: string;
@@ -78,8 +78,8 @@ export class DatasetResults {
     const { blocks, proration } = this.#request;
     const { startMs, endMs } = proration ?? this.#request;
     const block = blocks[blockPosition]!;
-    // The range cuts the datasets at its edges in a new place with each refresh. The key leaves out
-    // that place, so that such a result replaces the previous one instead of piling up.
+    // With each refresh, the range starts and ends elsewhere in its first and last datasets. The
+    // key omits where, so that the new result replaces the previous one instead of piling up.
     const cuts = [meta.minTimeMs < startMs, meta.maxTimeMs >= endMs, Boolean(weights)].join();
     const key = itemKey(
       block,

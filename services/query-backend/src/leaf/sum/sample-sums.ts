@@ -11,7 +11,7 @@ import type { IndexedStacks, Selection } from "../selection.ts";
 const WORD = 2 ** 52;
 const LARGEST_HIGH = 2 ** 11 - 1;
 
-/** We need this from a dataset to sum its samples. */
+/** The columns and filters that are needed to sum the samples of a dataset. */
 export interface SampledDataset {
   readonly rows: RowColumns;
   readonly samples: SampleColumns;
@@ -22,15 +22,15 @@ export interface SampledDataset {
   readonly inSpan: SamplePredicate;
 }
 
-/** Some sums, and the entry of a table that each belongs to. */
+/** A sparse vector of sums: `numbers[i]` is the table entry that sum `i` belongs to. */
 export interface NonZeroSums extends ExactColumn {
   readonly numbers: Uint32Array;
 }
 
 /**
- * The thread's table has the stacks of every service that anybody has looked at. New columns for
- * all of them would cost a query more than summing its own samples. So each query passes on its
- * sums, which are all 0 again. If no other query needs them soon, they are garbage.
+ * The shared table has the stacks of every service that was queried, so allocating a sum for each
+ * would cost more than summing a query's own samples. A finished query therefore leaves its zeroed
+ * sums here for the next one, unless they are garbage collected first.
  */
 let spare: WeakRef<SampleSums> | undefined;
 

@@ -45,7 +45,7 @@ function sampler(sample: ProfileSample): Needs["chooseRows"] {
     selected.filter((row) => isSampled(sample, timeMs[row]!, profileId, 16 * row));
 }
 
-/** Keeps the rows whose middle is in the range, and those that fill most of a short range. */
+/** Keeps the rows whose midpoint is in the range, and those that cover most of a short range. */
 function mostlyWithin(intervals: Intervals, selected: Uint32Array, range: Proration): Uint32Array {
   const counted = new ProratedInterval(intervals, range);
   return selected.filter((row) => {

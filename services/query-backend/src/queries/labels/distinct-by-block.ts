@@ -1,9 +1,6 @@
 import { checkLabelListSize, labelListEntrySize } from "@hearth/labels";
 
-/**
- * Collects the distinct strings from all blocks in a leaf, and tracks which strings occur in which
- * block.
- */
+/** Collects the distinct strings of a leaf's blocks, and tracks which occur in which block. */
 export class DistinctByBlock {
   /** The distinct strings, in the order in which they were first added. */
   readonly strings: string[] = [];

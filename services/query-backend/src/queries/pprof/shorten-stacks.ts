@@ -5,7 +5,9 @@ import { decodeTree, FOLDED } from "@hearth/tree";
 /** Adds a shorter form of each of the `stacks` to `short`, and returns the nodes of these. */
 export type Shorten = (symbols: Symbols, stacks: Uint32Array, short: PrefixTree) => Uint32Array;
 
-/** In place of a node, these mark the first location outside a tree, and those that follow it. */
+/**
+ * Sentinel nodes for the first location of a stack that is outside the tree, and for later ones.
+ */
 const [LEAVING, OUTSIDE] = [-1, -2];
 
 export function withinTree(encoded: Uint8Array): Shorten {
@@ -41,7 +43,7 @@ export function lastLocations(count: number): Shorten {
   };
 }
 
-/** One location stands for all named ones of its binary, and another for all unnamed ones. */
+/** Reduces stacks to their binaries, with one location each for named and for unnamed frames. */
 export const binariesOnly: Shorten = ({ stacktraces, locations, mappings }, stacks, short) => {
   const { parent, location } = stacktraces;
   const { mapping, firstLine } = locations;

@@ -18,7 +18,7 @@ export function checkGroupCount(count: number, { stepCount, groupBy }: UsageQuer
   );
 }
 
-/** Returns the labels that still keep groups apart once there are too many. */
+/** Returns the labels to group by if a value of the first label has too many subgroups. */
 export function mainLabels(groupBy: readonly string[]): string[] {
   return groupBy.filter((name, i) => i === 0 || name === PROFILE_TYPE_LABEL);
 }

@@ -5,7 +5,7 @@ import { type MatchedSum, MatchedSumSchema, type TimeSeriesQuery } from "@hearth
 import type { Selection } from "../../leaf/selection.ts";
 import { stepsOf, timeBucket } from "./points.ts";
 
-/** The frontend adds these up on its main thread, and nobody can tell more apart in a chart. */
+/** Limits the series in a report, because the frontend adds them up on its main thread. */
 const MAX_SERIES = 1000;
 
 /** A time series query reduces the samples of each row to these sums. */
@@ -25,9 +25,9 @@ interface Group {
 }
 
 /**
- * Measures how much an estimate (a result from a subset of the samples) has found for each series
- * of a chart, which determines its margin of error. The chart's points cannot tell that: they may
- * be weighted by time, and a series without retained samples has none.
+ * Sums the matching samples of each series in a chart that is estimated from subsamples. The margin
+ * of error depends on these sums. The chart's points cannot tell that: they may be weighted by
+ * time, and a series without retained samples has none.
  */
 export class MatchedSeries {
   readonly #query: TimeSeriesQuery;

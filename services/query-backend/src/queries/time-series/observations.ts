@@ -166,9 +166,7 @@ export class Observations {
     }
   }
 
-  /**
-   * Adds `value` to the observation for `#key` and `timeMs`, creating the observation if needed.
-   */
+  /** Adds `value` to the observation for `#key` and `timeMs`, creating it if needed. */
   #addValue(timeMs: number, value: number, { labels }: Origin): void {
     if (value === 0) return;
     let hash = timeMs | 0;

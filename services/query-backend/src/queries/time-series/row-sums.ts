@@ -135,7 +135,7 @@ function addToEach(sums: Float64Array, dataset: ObservedDataset, row: number, ma
     let bits = matches[stacktrace[sample]!]!;
     if (bits === 0 || includes?.(sample) === false) continue;
     const amount = valueAt(value, sample);
-    // Each round takes the lowest bit that is set.
+    // Each iteration handles the lowest bit that is set.
     for (; bits !== 0; bits &= bits - 1) sums[32 - Math.clz32(bits & -bits)]! += amount;
   }
 }

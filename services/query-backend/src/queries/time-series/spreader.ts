@@ -22,11 +22,11 @@ export class Spreader {
   readonly #query: TimeSeriesQuery;
   readonly #proration: Proration;
   readonly #points: Points;
-  /** The end of bucket 0, which the origin is either at or one millisecond before. */
+  /** The exclusive end of bucket 0: the query's origin, or one millisecond after it. */
   readonly #firstEndMs: number;
   /**
-   * A series goes from step to step, and the next series of its group takes the same way. So we
-   * remember the latest point with its time, and for each point the one after it, plus 1.
+   * All series of a group visit the same points in order of time. To save lookups, we remember the
+   * latest point with its time range, and for each point the next one (plus 1, so 0 means unknown).
    */
   readonly #latest = { point: 0, group: -1, startMs: NaN, endMs: NaN };
   #nextPoints = new Uint32Array(0);
@@ -38,7 +38,7 @@ export class Spreader {
     this.#firstEndMs = points.steps.originMs + (proration.includesEnd ? 0 : 1);
   }
 
-  /** Returns the rows whose own time is reported. Only those can be exemplars. */
+  /** Returns the rows whose timestamp lies in the range. Only those can be exemplars. */
   rowsWithin({ timeMs }: RowColumns, selected: Uint32Array): Uint32Array {
     const { startMs, endMs, includesEnd } = this.#proration;
     const shiftMs = includesEnd ? 1 : 0;

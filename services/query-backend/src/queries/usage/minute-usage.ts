@@ -23,7 +23,9 @@ interface Group extends Tally {
   durationSumMs: number;
 }
 
-/** Measures totals from sums by minute. These store their counts and durations, so we keep none. */
+/**
+ * Measures totals from sums by minute. They store counts and durations, so no rows are buffered.
+ */
 export class MinuteUsage {
   readonly #query: UsageQuery;
   readonly #labelSets = new LabelSetTable();

@@ -22,7 +22,7 @@ interface Group {
 const ASSUMED_DURATION_MS = { min: 15_000, max: 60_000 };
 /** This limits the size of a report, however often its programs were idle. */
 const MAX_GAPS = 10_000;
-/** The pauses between profiles add up, so a sum that is filled this far counts as having no gap. */
+/** Short pauses add up, so a sum whose profiles cover this share of it counts as having no gap. */
 const GAPLESS_SHARE = 0.9;
 
 /** Finds the times at which each group of series was recorded. It reads no samples. */
@@ -88,8 +88,8 @@ function addRun({ runs }: Group, startMs: number, endMs: number): void {
 }
 
 /**
- * A sum tells how long it was not recorded, but not when. We put that gap into its middle, so that
- * the right amount of another source's profiles fills it.
+ * A summed row tells how much of its time had no profiles, but not when. We put that gap into its
+ * middle, so that the right amount of another source's profiles fills it.
  */
 function addSum(group: Group, rows: RowColumns, row: number): void {
   const durationMs = meanDurationMs(rows, row) || ASSUMED_DURATION_MS.max;

@@ -48,7 +48,7 @@ interface Rows {
   readonly endsMs: number[];
   readonly sumIntervalsMs: number[];
   readonly weights: number[];
-  /** Each row's set (the rows with its profile ID), and the number of profiles in the row. */
+  /** For each row, the number that `ProfileCounter` gave its profile ID, and its profile count. */
   readonly sets: number[];
   readonly inRows: number[];
 }
@@ -59,7 +59,7 @@ interface Series {
   readonly labels: Labels;
   /** The longest time that one of its profiles covers. */
   maxDurationMs: number;
-  /** Stands for the series' service and profile type. */
+  /** A number for the series' service and profile type, within which profile IDs are unique. */
   readonly scope: number;
   /** The `LabelSetTable` number of its public labels, if its type is totaled by label value. */
   readonly tallied: number | undefined;

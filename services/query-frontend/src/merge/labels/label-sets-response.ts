@@ -25,9 +25,7 @@ export interface LabelSetOptions {
   readonly onlyClassicNames: boolean;
   /** Whether to drop series that have none of the requested labels. */
   readonly onlyLabelled: boolean;
-  /**
-   * Whether to add the `__name__` and `__type__` labels, which are derived from the profile type.
-   */
+  /** Whether to derive the labels `__name__` and `__type__` from the profile type. */
   readonly withTypeLabels: boolean;
 }
 
@@ -39,10 +37,7 @@ interface LabelSetsInput {
   readonly format: Encoding;
 }
 
-/**
- * Merges, deduplicates and sorts the reported label sets, and encodes them as a
- * `querier.v1.SeriesResponse`.
- */
+/** Deduplicates and sorts the reported label sets, and encodes a `querier.v1.SeriesResponse`. */
 export function encodeLabelSetsResponse(input: LabelSetsInput, limit: ResponseLimit): EncodedResponse {
   const sets = mergeLabelSets(input, limit);
   const field = SeriesResponseSchema.field.labelsSet.number;

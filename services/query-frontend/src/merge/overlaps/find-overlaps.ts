@@ -21,7 +21,7 @@ type Condition = Pick<Overlap, "preferredService" | "labels" | "except"> & { rea
 
 /** An SDK starts a little after its process, and its last profile is often late or lost. */
 const MARGIN_MS = 30_000;
-/** Each gap between duplicated times is one more condition for the backends to evaluate. */
+/** Limits the time spans of overlaps, because backends evaluate a condition for each. */
 const MAX_GAPS = 2000;
 /** The share for `isWhole`. Health checks and lost uploads leave some time that only eBPF sees. */
 const WHOLE_SHARE = 0.8;
@@ -58,9 +58,7 @@ export function findOverlaps(recordings: Record<"ebpf" | "preferred", readonly R
   );
 }
 
-/**
- * Adds the times at which `sources` duplicate an eBPF recorder, and their share of all its time.
- */
+/** Adds the times at which `sources` duplicate an eBPF recorder, and their share of its time. */
 function coverOf(recorder: Recorder, sources: readonly Recorder[]) {
   const { runs } = recorder;
   const [firstMs, lastMs] = [runs[0]!.startMs, runs.at(-1)!.endMs];

@@ -44,10 +44,10 @@ const RUNTIMES = [
 ];
 /** If the profiler saw over this many times a source's CPU time, most of it has no other source. */
 const MAX_EXCESS = 3;
-/** A source matches another program in its pod only if less than this share of it is explained. */
+/** A source matches a second program in a pod only if the first explains less of its CPU time. */
 const EXPLAINED_SHARE = 0.75;
 const IDLE_MS = 60_000;
-/** Every gap of a source is worked out for each of its candidates, so we limit their product. */
+/** Limits the gaps in a source's recording times the candidates that each is compared with. */
 const MAX_POD_GAPS = 200_000;
 /** Penalties for a candidate program. They multiply the ratio by which its CPU time is off. */
 const PENALTIES = { otherRuntime: 8, otherName: 2, alreadyMatched: 1.25 };
@@ -121,7 +121,7 @@ function fitting(source: Recorder, candidates: readonly Recorder[]): Recorder[] 
   return named.length > 0 ? named : possible;
 }
 
-/** Takes the most likely program, and further ones if they help explain the source's CPU time. */
+/** Returns the most likely program, and further ones if they help explain the source's CPU time. */
 function duplicatedBy(
   source: Recorder,
   candidates: readonly Recorder[],

@@ -35,10 +35,7 @@ function sumColumns(encoded: readonly Uint8Array[]): ProfileSum {
   return { symbols: builder.build(), values };
 }
 
-/**
- * Returns the indexes of the stack traces with a nonzero value, in ascending order. The root is
- * excluded.
- */
+/** Returns the stack traces with a nonzero value, in ascending order and without the root. */
 export function valuedStacktraces({ values }: ProfileSum): Uint32Array {
   const { low, high } = values;
   const valued = new Uint32Array(low.length);

@@ -22,10 +22,7 @@ export interface TimeSeriesOptions {
   readonly limit: number;
   /** Whether series are ranked by their highest point instead of their total. */
   readonly ranksByPeak?: boolean | undefined;
-  /**
-   * The names of the labels to group by. These labels appear on each series, and are not repeated
-   * on the series' exemplars.
-   */
+  /** The labels to group by. They appear on each series, and are not repeated on its exemplars. */
   readonly groupBy: readonly string[];
 }
 

@@ -36,10 +36,7 @@ const STEPS: readonly (readonly [upTo: number, stepSeconds: number])[] = [
 export interface TimelineGrid {
   /** The requested time range, with both ends rounded down to a multiple of `stepMs`. */
   readonly range: QueryRange;
-  /**
-   * The end time that the client requested, before rounding. It can be up to one step later than
-   * the end of `range`.
-   */
+  /** The requested end before rounding. It can be up to one step later than the end of `range`. */
   readonly endMs: number;
   readonly stepMs: number;
 }

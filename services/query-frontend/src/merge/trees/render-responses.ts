@@ -71,10 +71,7 @@ function timelinesOf(
   };
 }
 
-/**
- * Builds one timeline for each value of `firstLabel`. Series that lack the label are grouped under
- * `*`.
- */
+/** Builds one timeline for each value of `firstLabel`. Series without it are grouped under `*`. */
 function groups(
   series: readonly MergedSeries[],
   firstLabel: string,

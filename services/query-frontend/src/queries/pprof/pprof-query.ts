@@ -58,7 +58,7 @@ export async function fetchColumns(
   return { columns, options: { header: pprofHeader(profileType, range), maxNodes, aggregateCallees } };
 }
 
-/** A selection usually has more than this fraction of the stacks of its datasets. */
+/** A query usually selects more than this fraction of the stacks in a dataset. */
 const USUAL_STACK_SHARE = 1 / 4;
 
 type Shortening = MessageInitShape<typeof PprofQuerySchema>["shortening"];

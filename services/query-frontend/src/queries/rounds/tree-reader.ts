@@ -27,7 +27,7 @@ export type TreeParameters = Pick<
 > &
   Pick<Round, "maxNodes" | "weights" | "dropsTies" | "candidates">;
 
-/** The memory for partial results that a reported node takes while the reports are added. */
+/** The memory that each reported node takes while the reports of a round are merged. */
 const NODE_BYTES = 64;
 /** Adding up more nodes than this takes longer than another round. */
 const MAX_ROUND_NODES = 2 ** 21;

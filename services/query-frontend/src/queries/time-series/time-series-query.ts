@@ -13,10 +13,7 @@ import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 import { allowSubsamples, type AllowedDownsampling, type Proration } from "../../plan/query-scope.ts";
 
-/**
- * The maximum number of `group_by` labels. We limit them because each label has to be looked up in
- * every series.
- */
+/** We limit the `group_by` labels, because each has to be looked up in every series. */
 const MAX_GROUP_LABELS = 1000;
 const MAX_UINT32 = 2 ** 32 - 1;
 
@@ -115,9 +112,9 @@ export function distinctGroupLabels(names: readonly string[]): string[] {
 }
 
 /**
- * Returns the time of all steps. A point includes the millisecond of its timestamp, so with
- * Grafana's round timestamps, a profile that begins there would leave a sliver in the step before.
- * For rates, we therefore let steps end at their timestamp, unless the next millisecond is round.
+ * Returns the time of all steps. A point includes the millisecond of its timestamp. With Grafana's
+ * round timestamps, a profile that begins there would count 1 ms toward the step before. For rates,
+ * we therefore let steps end at their timestamp, unless the next millisecond is round.
  */
 function stepsOf({ range, stepMs, aggregation }: TimeSeriesQuery): Proration {
   const includesEnd = aggregation === "sum" && (range.startMs + 1) % 1000 !== 0;

@@ -9,10 +9,7 @@ import { queriedRange } from "../../request/time-range.ts";
 import { requestedMaxNodes } from "./render.ts";
 import type { QueryParameters } from "../../request/query-parameters.ts";
 
-/**
- * Handles `GET /pyroscope/render-diff`, which compares two flame graphs and returns the diff as
- * JSON.
- */
+/** Handles `GET /pyroscope/render-diff`, which returns the diff of two flame graphs as JSON. */
 export async function renderDiff(
   frontend: QueryFrontend,
   parameters: QueryParameters,

@@ -23,10 +23,7 @@ import { FLAME_GRAPH_WRAPPER, treeResponse } from "./tree-responses.ts";
 
 type Response = MessageInitShape<typeof SelectMergeStacktracesResponseSchema>;
 
-/**
- * Returns all matching profiles as one call tree in the requested format. The default format is a
- * flame graph.
- */
+/** Returns all matching profiles as one call tree, by default in the format of a flame graph. */
 export async function selectMergeStacktraces(
   frontend: QueryFrontend,
   request: SelectMergeStacktracesRequest,

@@ -9,14 +9,9 @@ import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { readTrees, type TreeSelection } from "../rounds/tree-reader.ts";
 
-/**
- * Two equal values, each estimated from this many samples, differ by over 20% in about 5% of cases.
- */
+/** Two estimates of one value from this many samples differ by over 20% in about 5% of cases. */
 const MIN_FRAME_SAMPLES = 200;
-/**
- * However few the retained samples are, a frame that grows from 1% to 2% of all stacks must stay
- * visible.
- */
+/** Even with few samples, a frame that grows from 1% to 2% of all stacks must stay visible. */
 const MAX_FOLDED_SHARE = 0.015;
 /** Even on a small budget, a frame with 1% should have enough samples. */
 const DIFF_DOWNSAMPLING = { minRetainedCount: 100 * MIN_FRAME_SAMPLES };

@@ -2,10 +2,7 @@ import { type Clock, TimeSlicer } from "@hearth/runtime";
 
 import type { QueryCall } from "../../query-frontend.ts";
 
-/**
- * The JSON text that goes before and after an encoded flame graph or diff to form the complete
- * response.
- */
+/** The JSON text before and after an encoded flame graph or diff in the complete response. */
 export const FLAME_GRAPH_WRAPPER = ['{"flamegraph":', "}"] as const;
 
 /**

@@ -49,7 +49,7 @@ export function withProration<Selection extends UsageQuery>(
   return { ...selection, proration: { ...prorationOf(range), ...(endsNow(range, nowMs) && { nowMs }) } };
 }
 
-/** Like {@link withProration}, but scales a gauge so that its profiles weigh 1 on average. */
+/** Like {@link withProration}, but scales a gauge so that its mean profile has the weight 1. */
 export async function fetchProratedSelection<Selection extends UsageQuery>(
   frontend: QueryFrontend,
   plain: Selection,
@@ -67,7 +67,8 @@ export async function fetchProratedSelection<Selection extends UsageQuery>(
 
 /**
  * Returns the time that the rates of a range are divided by: its part between the first profile of
- * the tenants and now. It doesn't depend on what is selected, so parts add up to their total.
+ * the tenants and now. It doesn't depend on the selector, so the rates of several selections add
+ * up.
  */
 export async function fetchRateDuration(
   frontend: QueryFrontend,
@@ -81,7 +82,7 @@ export async function fetchRateDuration(
   if (oldestMs >= startMs && oldestMs <= range.endMs + MAX_EFFECTIVE_DURATION_MS) {
     const first = await fetchFirstProfiles(frontend, oldestMs, call);
     startMs = Math.max(startMs, Math.min(oldestMs, first?.firstMs ?? Infinity));
-    // A file of 30 s that was uploaded a second ago counts whole, and has not used 30 cores.
+    // Without this, a 30 s profile that was uploaded a second ago would show as 30 cores.
     if (first && first.endMs > nowMs && endsNow(range, nowMs)) endMs = first.endMs;
   }
   if (endMs <= startMs) [startMs, endMs] = [range.startMs, range.endMs + 1];

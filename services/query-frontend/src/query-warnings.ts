@@ -1,5 +1,8 @@
-import type { SourcePreference } from "./source-preference.ts";
+import { DataLossError, UnavailableError } from "@hearth/errors";
+import type { QueryLimits } from "@hearth/limits";
+
 import type { ClientQuery } from "./client-query.ts";
+import type { SourcePreference } from "./source-preference.ts";
 
 /** The response header that carries warnings. gRPC calls get them in the trailers too. */
 export const WARNING_HEADER = "x-hearth-warning";
@@ -7,11 +10,17 @@ export const WARNING_HEADER = "x-hearth-warning";
 export const OVERFLOW_WARNING = "values were clamped because their sum exceeds 2^63-1";
 
 /** Recently stored profiles are missing, because the metastore could not register them yet. */
-export const UNREGISTERED_WARNING =
+const UNREGISTERED_WARNING =
   "the newest profiles may be missing: the metastore is still catching up with the bucket, or cannot write (see its /ready); they will appear by themselves";
+
+const FAILURE_NOTE = "(this is an error because of -querier.fail-on-partial-response)";
+
+type PartialResponseLimit = Pick<QueryLimits, "failOnPartialResponse">;
 
 /** Collects the warnings for one call. */
 export class QueryWarnings {
+  /** Whether {@link addUnregistered} has warned, so that the result may still change. */
+  lacksNewestProfiles = false;
   readonly #texts = new Set<string>();
 
   /**
@@ -23,8 +32,17 @@ export class QueryWarnings {
     this.#texts.add(text);
   }
 
-  has(text: string): boolean {
-    return this.#texts.has(text);
+  /** @throws {UnavailableError} instead of warning, if the limits forbid partial responses. */
+  addUnregistered({ failOnPartialResponse }: PartialResponseLimit): void {
+    if (failOnPartialResponse) throw new UnavailableError(`${UNREGISTERED_WARNING} ${FAILURE_NOTE}`);
+    this.lacksNewestProfiles = true;
+    this.add(UNREGISTERED_WARNING);
+  }
+
+  /** @throws {DataLossError} instead of warning, if the limits forbid partial responses. */
+  addUnreadable(text: string, { failOnPartialResponse }: PartialResponseLimit): void {
+    if (failOnPartialResponse) throw new DataLossError(`${text} ${FAILURE_NOTE}`);
+    this.add(text);
   }
 
   /** Warns that parts of the request had no effect, unless `names` is empty. */

@@ -1,5 +1,4 @@
 import { type MessageInitShape, create } from "@bufbuild/protobuf";
-import { DataLossError, UnavailableError } from "@hearth/errors";
 import {
   AllowedOmissions,
   type InvokeResponse,
@@ -21,7 +20,7 @@ import {
 import { type Logger, withSpan } from "@hearth/telemetry";
 import { fairnessKeyOf } from "@hearth/tenancy";
 import { joinIndexIds, MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
-import { type QueryWarnings, UNREGISTERED_WARNING, type QueryContext } from "../query-warnings.ts";
+import type { QueryContext } from "../query-warnings.ts";
 import type { CorruptBlocks } from "../corruption/corrupt-blocks.ts";
 import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } from "./omitted-blocks.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
@@ -339,8 +338,7 @@ export class QueryAttempt {
     };
     const response = await withServiceName("metastore", this.#deps.metadata.queryMetadata(request, signal));
     metadataMemory?.add(Number(response.memoryBytes));
-    if (response.newBlocksWait)
-      reportIncomplete(UNREGISTERED_WARNING, this.#deps.limitsFor(tenants), warnings);
+    if (response.newBlocksWait) warnings.addUnregistered(this.#deps.limitsFor(tenants));
     for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs))
       this.#tenantsDeletedMs.set(tenant, ms);
     const found = await this.#inTimeSlices(plannedBlocks(response, sections));
@@ -482,7 +480,7 @@ export class QueryAttempt {
     await Promise.all(blocks.map((block) => this.#deps.corruptBlocks.note(block, this.signal)));
     if (isComplete) return;
     this.#deps.metrics.incompleteQueries.inc();
-    reportIncomplete(omissionWarning(blocks), this.#deps.limitsFor(scope.tenants), this.#context.warnings);
+    this.#context.warnings.addUnreadable(omissionWarning(blocks), this.#deps.limitsFor(scope.tenants));
   }
 
   #countRead(plan: ReadPlan, { usage }: InvokeResponse, explanation: PlanExplanation): void {
@@ -514,11 +512,4 @@ export function joinEstimates(parts: readonly Estimate[]): Estimate {
     samplingInterval: Math.max(0, ...parts.map(({ samplingInterval }) => samplingInterval)),
     total: sum(parts.map(({ total }) => total)),
   };
-}
-
-/** Warns that profiles are missing, or fails if a tenant's clients cannot show warnings. */
-export function reportIncomplete(text: string, limits: ExecutorLimits, warnings: QueryWarnings): void {
-  if (!limits.failOnPartialResponse) return warnings.add(text);
-  const message = `${text} (this is an error because of -querier.fail-on-partial-response)`;
-  throw text === UNREGISTERED_WARNING ? new UnavailableError(message) : new DataLossError(message);
 }

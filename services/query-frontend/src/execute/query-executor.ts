@@ -4,7 +4,7 @@ import { KeyedSemaphore, childController, deadline, runningMs } from "@hearth/ru
 import { fairnessKeyOf } from "@hearth/tenancy";
 import { DeadlineExceededError } from "@hearth/errors";
 
-import { UNREGISTERED_WARNING, type QueryContext } from "../query-warnings.ts";
+import type { QueryContext } from "../query-warnings.ts";
 
 import { LabelCache, type LabelQuery } from "./label-cache.ts";
 import { PartialResults } from "../partial-results.ts";
@@ -20,7 +20,6 @@ import {
   type QueryExecutorDeps,
   type QueryExecutorSettings,
   RollupsUnusable,
-  reportIncomplete,
 } from "./query-attempt.ts";
 import type { Layout } from "../plan/lay-out.ts";
 
@@ -154,8 +153,7 @@ export class QueryExecutor {
         "metastore",
         this.#deps.metadata.queryMetadataLabels(request, limit.signal),
       );
-      if (response.newBlocksWait)
-        reportIncomplete(UNREGISTERED_WARNING, this.#deps.limitsFor(scope.tenants), warnings);
+      if (response.newBlocksWait) warnings.addUnregistered(this.#deps.limitsFor(scope.tenants));
       return response.mayBeDeleted ? undefined : response.labelSets;
     } catch (error) {
       throw queryError(error, limit.signal);

@@ -5,7 +5,6 @@ import { writtenResponse } from "@hearth/rpc";
 
 import { selectsIds } from "../../plan/query-scope.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";
-import { UNREGISTERED_WARNING } from "../../query-warnings.ts";
 import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
 import { prorationOf } from "../usage/proration.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
@@ -60,7 +59,7 @@ export async function getGroupTotals(
     step,
     groupBy: request.groupBy,
     maxGroups: request.maxGroups,
-    isProvisional: call.warnings.has(UNREGISTERED_WARNING),
+    isProvisional: call.warnings.lacksNewestProfiles,
   };
   return writtenResponse(GetGroupTotalsResponseSchema, call, (format) =>
     frontend.merger.run("groupTotals", { ...parts, format }, call),

@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { ExplanationSchema, type PlanExplanation, PlanExplanationSchema } from "@hearth/proto/hearth/v1";
 import type { Clock } from "@hearth/runtime";
 
-import type { MatchedTotals } from "./matched-totals.ts";
+import type { MatchedTotals } from "./estimates.ts";
 
 export const EXPLANATION_HEADER = "x-hearth-explanation";
 

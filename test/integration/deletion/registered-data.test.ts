@@ -79,6 +79,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     "process-context.ts",
     // These live for one query.
     "leaf-sums.ts",
+    "backend-calls.ts",
     "query-attempt.ts",
   ],
 };

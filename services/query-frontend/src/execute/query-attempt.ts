@@ -1,57 +1,37 @@
-import { type MessageInitShape, create } from "@bufbuild/protobuf";
-import {
-  AllowedOmissions,
-  type InvokeResponse,
-  type QuerySchema,
-  type Report,
-  type InvokeRequestSchema,
-} from "@hearth/proto/hearth/query/v1";
-import { planBlocks, type PlanBounds } from "../plan/plan-query.ts";
-import type { QueryLimits } from "@hearth/limits";
-import {
-  childController,
-  ResponseLimit,
-  Semaphore,
-  sizeOf,
-  type Clock,
-  type Stepwise,
-  TimeSlicer,
-} from "@hearth/runtime";
-import { type Logger, withSpan } from "@hearth/telemetry";
-import { fairnessKeyOf } from "@hearth/tenancy";
-import { joinIndexIds, MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
-import type { QueryContext } from "../query-warnings.ts";
-import type { CorruptBlocks } from "../corruption/corrupt-blocks.ts";
-import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } from "./omitted-blocks.ts";
-import type { QueryFrontendMetrics } from "../metrics.ts";
-import { fetchOverlaps, type OverlapDeps } from "./fetch-overlaps.ts";
-import { hideOverlaps } from "./hide-overlaps.ts";
-import type { BackendClient, MetadataClient } from "../clients.ts";
-import { type LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
-import { joinLabelLists } from "./join-label-lists.ts";
-import type { MemoryReservation, PartialResults } from "../partial-results.ts";
-import {
-  LABEL_SECTIONS,
-  leafDeletions,
-  mostStacksOf,
-  plannedBlocks,
-  type PlannedBlock,
-} from "../plan/planned-blocks.ts";
-import { withServiceName } from "../query-errors.ts";
-import { isInScope, leafTimes, outerRange, type QueryScope, wireRange } from "../plan/query-scope.ts";
-import { PlanExplanationSchema, type PlanExplanation } from "@hearth/proto/hearth/v1";
+import { create } from "@bufbuild/protobuf";
 import { errorOf, type Estimate } from "@hearth/analysis/estimate";
-import { SAMPLING_INTERVALS, type TimeSpan } from "@hearth/block";
+import type { TimeSpan } from "@hearth/block";
+import type { Report } from "@hearth/proto/hearth/query/v1";
+import { PlanExplanationSchema, type PlanExplanation } from "@hearth/proto/hearth/v1";
+import { type Stepwise, TimeSlicer } from "@hearth/runtime";
+import { withSpan } from "@hearth/telemetry";
+
+import { joinEstimates, type MatchedTotals, matchedTotalsOf } from "../estimates.ts";
 import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
+import { wantedSamplesOf } from "../plan/choose-sampling-interval.ts";
 import { layOutExact, type PlannedLeaf, rollupWindowOf } from "../plan/lay-out.ts";
+import { planBlocks } from "../plan/plan-query.ts";
 import {
   affordableStart,
   type PlannerDeps,
   planWithinBudget,
   type ReadPlan,
 } from "../plan/plan-within-budget.ts";
-import { sum, wantedSamplesOf } from "../plan/choose-sampling-interval.ts";
-import { type MatchedTotals, matchedTotalsOf } from "../matched-totals.ts";
+import { LABEL_SECTIONS, mostStacksOf, type PlannedBlock, plannedBlocks } from "../plan/planned-blocks.ts";
+import { isInScope, outerRange, type QueryScope, wireRange } from "../plan/query-scope.ts";
+import { withServiceName } from "../query-errors.ts";
+import {
+  type AttemptContext,
+  BackendCalls,
+  type Query,
+  type QueryExecutorDeps,
+  type QueryExecutorSettings,
+} from "./backend-calls.ts";
+import { fetchOverlaps, type OverlapDeps } from "./fetch-overlaps.ts";
+import { hideOverlaps } from "./hide-overlaps.ts";
+import { joinLabelLists } from "./join-label-lists.ts";
+import { type LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
+import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } from "./omitted-blocks.ts";
 
 /** Runs queries over a fixed set of blocks. */
 export interface PlanReader {
@@ -71,82 +51,20 @@ export interface PlanReader {
 
 export type LeafEstimate = Estimate & Pick<PlannedLeaf, "fromMs" | "beforeMs">;
 
-/** Debug information has changed between two reads of a plan, so their stacks don't match. */
-export class DebugInfoChanged extends Error {}
-
-/** Some rollups (downsampled copies of blocks) are corrupt or too coarse. Plan without them. */
-export class RollupsUnusable extends Error {
-  readonly ids: readonly string[];
-
-  constructor(ids: readonly string[]) {
-    super(`cannot use rollups: ids=${ids.join()}`);
-    this.ids = ids;
-  }
-}
-
-export type Query = NonNullable<MessageInitShape<typeof QuerySchema>["query"]>;
-
-export interface QueryExecutorSettings extends PlanBounds {
-  /** Maximum number of reads that one query runs concurrently. */
-  readonly maxConcurrentReads: number;
-  /** How long a query may run before it is canceled. */
-  readonly timeoutMs: number;
-  readonly exactTimeoutMs: number;
-  /** Maximum number of queries that one tenant runs concurrently. */
-  readonly maxConcurrentQueries: number;
-  readonly maxResponseBytes: number;
-  readonly maxMetadataBytes: number;
-}
-
-/**
- * How many times as large as a response the partial results of a query may be. They are larger
- * because they repeat each other and are not truncated yet.
- */
-const PARTIAL_RESULTS_FACTOR = 8;
-
-type ExecutorLimits = Pick<
-  QueryLimits,
-  | "symbolizerEnabled"
-  | "symbolizerMaxUnresolvedLocations"
-  | "failOnPartialResponse"
-  | "allowEstimates"
-  | "timeBudgetMs"
->;
-
-export interface QueryExecutorDeps {
-  readonly metadata: MetadataClient;
-  readonly backend: BackendClient;
-  readonly corruptBlocks: CorruptBlocks;
-  readonly merger: OverlapDeps["merger"];
-  readonly partialResults: PartialResults;
-  readonly limitsFor: (tenants: readonly string[]) => ExecutorLimits;
-  readonly clock: Clock;
-  readonly metrics: QueryFrontendMetrics;
-  readonly logger: Logger;
-}
-
-export interface AttemptContext extends QueryContext {
-  /** Counts the metadata of the query for as long as the attempt runs. */
-  readonly metadataMemory?: MemoryReservation;
-  /** A retry leaves out the blocks whose objects are still missing. */
-  readonly isRetry: boolean;
-  readonly unusableRollups: readonly string[];
-}
-
-/** One attempt to answer a query: it finds the blocks, plans the reads, and calls the backends. */
+/** One attempt to run a query: it finds the blocks, plans the reads, and calls the backends. */
 export class QueryAttempt {
   readonly signal: AbortSignal;
   readonly #settings: QueryExecutorSettings;
   readonly #deps: QueryExecutorDeps;
   readonly #context: AttemptContext;
-  /** When tenants were deleted. The metastore reports that together with the blocks. */
-  readonly #tenantsDeletedMs = new Map<string, bigint>();
+  readonly #calls: BackendCalls;
 
   constructor(settings: QueryExecutorSettings, deps: QueryExecutorDeps, context: AttemptContext) {
     this.signal = context.signal;
     this.#settings = settings;
     this.#deps = deps;
     this.#context = context;
+    this.#calls = new BackendCalls(settings, deps, context);
   }
 
   async planExact(scope: QueryScope): Promise<ReadPlan & { hasEbpf: boolean }> {
@@ -195,9 +113,9 @@ export class QueryAttempt {
           ? { downsampling: { maxSamplingInterval, minutes: false, hours: false }, ...plan }
           : plan;
       const responses = await this.#timed("readingMs", explanation, () =>
-        this.#read(query, own, explanation),
+        this.#calls.read(query, own, explanation),
       );
-      this.#checkSymbolization(responses, earlier);
+      this.#calls.checkSymbolization(responses, earlier);
       await this.#reportOmissions(omittedBlocks(plan, responses), scope);
       for (const [leaf, { fromMs, beforeMs }] of plan.leaves.entries()) {
         const { total = 0, samplingInterval = 0 } = responses[leaf]!.usage ?? {};
@@ -246,7 +164,7 @@ export class QueryAttempt {
     const explanation = this.#addExplanation(query.case);
     const reason = (explanation.reason = "Exact, from the blocks whose labels are not cached.");
     const responses = await this.#timed("readingMs", explanation, () =>
-      this.#read(query, { ...plan, scope, reason }, explanation),
+      this.#calls.read(query, { ...plan, scope, reason }, explanation),
     );
     const uncached: string[][] = [];
     const fresh = responses.flatMap(({ reports, omissions }, leaf) => {
@@ -281,7 +199,7 @@ export class QueryAttempt {
       findBlocks,
       inTimeSlices: (steps) => this.#inTimeSlices(steps),
       dryRun: async (draft) => {
-        const responses = await this.#read({ case: "dryRun", value: {} }, draft, explanation);
+        const responses = await this.#calls.read({ case: "dryRun", value: {} }, draft, explanation);
         return responses.flatMap(({ reports, usage, omissions }, leaf) => {
           const more = {
             total: usage?.total ?? 0,
@@ -340,9 +258,9 @@ export class QueryAttempt {
     metadataMemory?.add(Number(response.memoryBytes));
     if (response.newBlocksWait) warnings.addUnregistered(this.#deps.limitsFor(tenants));
     for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs))
-      this.#tenantsDeletedMs.set(tenant, ms);
+      this.#calls.tenantsDeletedMs.set(tenant, ms);
     const found = await this.#inTimeSlices(plannedBlocks(response, sections));
-    this.#countFetched(tenants, "metastore", response.packedBlocks.length);
+    this.#calls.countFetched(tenants, "metastore", response.packedBlocks.length);
     return { blocks: found.filter((block) => isInScope(block, scope)), hasEbpf: response.hasEbpf };
   }
 
@@ -366,7 +284,7 @@ export class QueryAttempt {
           this.#plan(own, explanation, findAll),
         );
         const responses = await this.#timed("readingMs", explanation, () =>
-          this.#read(query, plan, explanation),
+          this.#calls.read(query, plan, explanation),
         );
         return responses.flatMap(({ reports }) => reports);
       },
@@ -386,86 +304,6 @@ export class QueryAttempt {
     };
   }
 
-  /** @param earlier - the indexes of debug files that earlier reads have used. It is updated. */
-  #checkSymbolization(responses: readonly InvokeResponse[], earlier: Map<string, string>): void {
-    const indexes = responses.flatMap(({ symbolization }) => Object.entries(symbolization?.indexes ?? {}));
-    if (
-      indexes.some(
-        ([build, id]) => earlier.has(build) && joinIndexIds(earlier.get(build), id) === MIXED_INDEXES,
-      )
-    ) {
-      if (!this.#context.isRetry) throw new DebugInfoChanged();
-      this.#context.warnings.add(
-        'debug information changed during the query, so some frames may be in "other"',
-      );
-    }
-    for (const [build, id] of indexes) earlier.set(build, joinIndexIds(earlier.get(build), id));
-  }
-
-  /** Sends every leaf of the plan to a backend. If one fails, the others are canceled. */
-  async #read(query: Query, plan: ReadPlan, explanation: PlanExplanation): Promise<InvokeResponse[]> {
-    const { signal, warnings, usedIndexes, clientQuery } = this.#context;
-    const limit = new ResponseLimit(this.#settings.maxResponseBytes);
-    let receivedBytes = 0;
-    using reservation = this.#deps.partialResults.reserve(fairnessKeyOf(plan.scope.tenants));
-    const slots = new Semaphore(this.#settings.maxConcurrentReads);
-    using stop = childController(signal);
-    if (clientQuery) clientQuery.progress.readCount += plan.leaves.length;
-    const readLeaf = async (leaf: PlannedLeaf): Promise<InvokeResponse> => {
-      const invoke = () => this.#deps.backend.invoke(this.#requestOf(query, plan, leaf), stop.signal);
-      const response = await slots.run(() => withServiceName("query backend", invoke()), stop.signal);
-      if (clientQuery) clientQuery.progress.finishedCount++;
-      this.#countRead(plan, response, explanation);
-      const sizeBytes = sizeOf(response.reports);
-      limit.check((receivedBytes += sizeBytes) / PARTIAL_RESULTS_FACTOR);
-      reservation.add(sizeBytes);
-      for (const text of response.warnings) warnings.add(text);
-      for (const [build, id] of Object.entries(response.symbolization?.indexes ?? {}))
-        usedIndexes?.set(build, joinIndexIds(usedIndexes.get(build), id));
-      return response;
-    };
-    try {
-      const responses = await Promise.all(plan.leaves.map(readLeaf));
-      const fetchedBytes = sum(responses.map(({ usage }) => Number(usage?.fetchedBytes ?? 0n)));
-      if (fetchedBytes > 0) this.#deps.metrics.estimationAccuracy.observe(plan.readBytes / fetchedBytes);
-      const unusable = responses.flatMap(({ unusableRollups }) => Object.keys(unusableRollups));
-      if (unusable.length > 0) throw new RollupsUnusable(unusable);
-      return responses;
-    } catch (error) {
-      stop.abort(error);
-      throw error;
-    }
-  }
-
-  #requestOf(
-    query: Query,
-    { scope, downsampling, rolledUp = [] }: ReadPlan,
-    leaf: PlannedLeaf,
-  ): MessageInitShape<typeof InvokeRequestSchema> {
-    const symbolizedTenants = scope.tenants.flatMap((tenant) => {
-      const { symbolizerEnabled, symbolizerMaxUnresolvedLocations } = this.#deps.limitsFor([tenant]);
-      const maxLocations = Math.min(symbolizerMaxUnresolvedLocations, 2 ** 32 - 1);
-      const deletedMs = this.#tenantsDeletedMs.get(tenant);
-      return symbolizerEnabled ? [{ tenant, maxLocations, ...(deletedMs && { deletedMs }) }] : [];
-    });
-    const maxSamplingInterval =
-      (downsampling?.maxSamplingInterval ?? 0) / SAMPLING_INTERVALS[leaf.refinement ?? 0]!;
-    return {
-      tenants: [...scope.tenants],
-      ...leafTimes(scope, leaf),
-      matchers: [...scope.matchers],
-      queries: [{ query }],
-      blocks: leaf.blocks.map(({ meta }) => meta),
-      ...leafDeletions(leaf.blocks),
-      allowedOmissions: this.#context.isRetry
-        ? AllowedOmissions.CORRUPT_OR_MISSING
-        : AllowedOmissions.CORRUPT,
-      maxResponseBytes: BigInt(this.#settings.maxResponseBytes),
-      symbolizedTenants,
-      ...(downsampling && { downsampling: { ...downsampling, maxSamplingInterval, rolledUp } }),
-    };
-  }
-
   /**
    * Records the blocks that the query had to omit, so that the operator can investigate. Also warns
    * the caller, unless the result is complete even without those blocks.
@@ -482,34 +320,4 @@ export class QueryAttempt {
     this.#deps.metrics.incompleteQueries.inc();
     this.#context.warnings.addUnreadable(omissionWarning(blocks), this.#deps.limitsFor(scope.tenants));
   }
-
-  #countRead(plan: ReadPlan, { usage }: InvokeResponse, explanation: PlanExplanation): void {
-    const fetchedBytes = Number(usage?.fetchedBytes ?? 0n);
-    this.#countFetched(plan.scope.tenants, "object_storage", fetchedBytes);
-    explanation.readCount++;
-    explanation.fetchedBytes += fetchedBytes;
-    // A dry run, which only predicts costs, does not count as reading the datasets.
-    if (!explanation.query) return;
-    for (const [kind, count] of Object.entries(usage?.datasets ?? {}))
-      explanation.datasets[kind] = (explanation.datasets[kind] ?? 0) + count;
-  }
-
-  #countFetched(tenants: readonly string[], kind: "metastore" | "object_storage", sizeBytes: number): void {
-    // Only a limited number of tenants get their own label value in metrics. A query that found
-    // nothing may name an invented tenant, which must not use one up.
-    if (sizeBytes > 0)
-      this.#deps.metrics.fetchedBytes.inc({ tenant: fairnessKeyOf(tenants), kind }, sizeBytes);
-  }
-}
-
-/**
- * Returns the estimate for a sum of partial results. No retained sample stands for more than the
- * largest of their sampling intervals, so that one bounds the error of the sum. It is 0 if they are
- * all exact.
- */
-export function joinEstimates(parts: readonly Estimate[]): Estimate {
-  return {
-    samplingInterval: Math.max(0, ...parts.map(({ samplingInterval }) => samplingInterval)),
-    total: sum(parts.map(({ total }) => total)),
-  };
 }

@@ -19,7 +19,7 @@ import { blockMeta, callOf, END_MS, START_MS, type TestFrontend, testFrontend } 
 import { ClientQuery } from "../client-query.ts";
 import { LABEL_SECTIONS, SAMPLE_SECTIONS } from "../plan/planned-blocks.ts";
 import { TIMEOUT_MESSAGE } from "../query-errors.ts";
-import type { Query } from "./query-attempt.ts";
+import type { Query } from "./backend-calls.ts";
 
 const scope = {
   tenants: ["acme", "umbrella"],

@@ -13,14 +13,13 @@ import { type QueryScope, wireRange } from "../plan/query-scope.ts";
 import { RunningQueries } from "./running-queries.ts";
 import {
   DebugInfoChanged,
-  joinEstimates,
-  type PlanReader,
   type Query,
-  QueryAttempt,
   type QueryExecutorDeps,
   type QueryExecutorSettings,
   RollupsUnusable,
-} from "./query-attempt.ts";
+} from "./backend-calls.ts";
+import { joinEstimates } from "../estimates.ts";
+import { type PlanReader, QueryAttempt } from "./query-attempt.ts";
 import type { Layout } from "../plan/lay-out.ts";
 
 /** A timeout after this share of our limit counts as ours: a backend may notice it first. */

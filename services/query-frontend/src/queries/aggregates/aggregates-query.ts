@@ -1,4 +1,5 @@
-import type { PlanReader, Query } from "../../execute/query-attempt.ts";
+import type { PlanReader } from "../../execute/query-attempt.ts";
+import type { Query } from "../../execute/backend-calls.ts";
 import { mergeUsage, planSample, type ProfileSample } from "@hearth/analysis";
 import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import { InvalidArgumentError } from "@hearth/errors";

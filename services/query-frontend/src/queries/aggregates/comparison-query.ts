@@ -19,7 +19,7 @@ import {
   aggregateScopeOf,
 } from "./aggregates-query.ts";
 import type { ComparisonInputs } from "../../merge/aggregates/decode-comparison.ts";
-import { joinEstimates } from "../../execute/query-attempt.ts";
+import { joinEstimates } from "../../estimates.ts";
 import { allowSubsamples } from "../../plan/query-scope.ts";
 
 /** If only one side exceeds the budget, the other side retains at least this many samples. */

@@ -4,7 +4,7 @@ import { briefQuote, formatProfileType } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ListTopFunctionsRequest } from "@hearth/proto/hearth/v1";
 
-import { joinEstimates } from "../../execute/query-attempt.ts";
+import { joinEstimates } from "../../estimates.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import { type QueryScope, withMargins } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";

@@ -4,7 +4,7 @@ import type { Encoding } from "@hearth/runtime";
 import type { MinTotals } from "@hearth/tree";
 
 import { OVERFLOW_WARNING } from "../../query-warnings.ts";
-import { joinEstimates } from "../../execute/query-attempt.ts";
+import { joinEstimates } from "../../estimates.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { readTrees, type TreeSelection } from "../rounds/tree-reader.ts";

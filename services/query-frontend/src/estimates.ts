@@ -1,3 +1,4 @@
+import type { Estimate } from "@hearth/analysis/estimate";
 import type { MatchedSum } from "@hearth/proto/hearth/query/v1";
 import type { Stepwise } from "@hearth/runtime";
 
@@ -47,5 +48,17 @@ export function* matchedTotalsOf(
     isChart: kept[0]!.rowCount > 0,
     smallest: values[0]!,
     smallestNonZero: values.find((value) => value > 0) ?? 0,
+  };
+}
+
+/**
+ * Returns the estimate for a sum of partial results. No retained sample stands for more than the
+ * largest of their sampling intervals, so that one bounds the error of the sum. It is 0 if they are
+ * all exact.
+ */
+export function joinEstimates(parts: readonly Estimate[]): Estimate {
+  return {
+    samplingInterval: Math.max(0, ...parts.map(({ samplingInterval }) => samplingInterval)),
+    total: parts.reduce((sum, { total }) => sum + total, 0),
   };
 }

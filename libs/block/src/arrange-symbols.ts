@@ -1,10 +1,12 @@
 import type { Memory } from "@hearth/columns";
 import type { StringColumn, Symbols } from "@hearth/symbols";
-import { orderByAddress } from "./order-by-address.ts";
+
 import type { EncodedSection } from "./codec/section-codec.ts";
+import { renumbered } from "./depth-first.ts";
+import { functionNames } from "./function-names.ts";
+import { orderByAddress } from "./order-by-address.ts";
 import { encodeNames } from "./sections/names-section.ts";
 import { encodeSymbols } from "./sections/symbols-section.ts";
-import { functionNames } from "./function-names.ts";
 
 /** Yields the sections `names` and `symbols`. */
 export function* encodeSymbolSections(symbols: Symbols, memory: Memory): Generator<EncodedSection> {
@@ -35,7 +37,7 @@ function withNamesFirst(symbols: Symbols, { names, nameOf }: KnownNames, memory:
   const { strings, mappings, functions } = symbols;
   const numbers = new StringNumbers(strings, names, memory);
   for (let i = 0; i < nameOf.length; i++) numbers.assign(functions.name[i]!, nameOf[i]!);
-  const renumbered = (column: Uint32Array): Uint32Array => {
+  const withNewIndexes = (column: Uint32Array): Uint32Array => {
     const to = memory.uint32(column.length);
     for (let i = 0; i < to.length; i++) to[i] = numbers.of(column[i]!);
     return to;
@@ -44,14 +46,14 @@ function withNamesFirst(symbols: Symbols, { names, nameOf }: KnownNames, memory:
     ...symbols,
     functions: {
       name: nameOf,
-      systemName: renumbered(functions.systemName),
-      filename: renumbered(functions.filename),
+      systemName: withNewIndexes(functions.systemName),
+      filename: withNewIndexes(functions.filename),
       startLine: functions.startLine,
     },
     mappings: {
       ...mappings,
-      filename: renumbered(mappings.filename),
-      buildId: renumbered(mappings.buildId),
+      filename: withNewIndexes(mappings.filename),
+      buildId: withNewIndexes(mappings.buildId),
     },
     strings: numbers.build(),
   };
@@ -136,16 +138,16 @@ function sortLocations(symbols: Symbols, memory: Memory): Symbols {
   return {
     ...symbols,
     locations: {
-      mapping: picked(locations.mapping, order, memory),
-      addressLow: picked(locations.addressLow, order, memory),
-      addressHigh: picked(locations.addressHigh, order, memory),
+      mapping: renumbered(order, locations.mapping, memory),
+      addressLow: renumbered(order, locations.addressLow, memory),
+      addressHigh: renumbered(order, locations.addressHigh, memory),
       isFolded,
       firstLine,
     },
     lines: { functionIndex, line },
     stacktraces: {
       parent: stacktraces.parent,
-      location: picked(numbers, stacktraces.location, memory),
+      location: renumbered(stacktraces.location, numbers, memory),
     },
   };
 }
@@ -153,11 +155,4 @@ function sortLocations(symbols: Symbols, memory: Memory): Symbols {
 function isZero(column: Uint32Array): boolean {
   for (let i = 0, count = column.length; i < count; i++) if (column[i] !== 0) return false;
   return true;
-}
-
-/** Returns a new array containing the elements of `column` at the given indexes. */
-function picked(column: Uint32Array, indexes: Uint32Array, memory: Memory): Uint32Array {
-  const to = memory.uint32(indexes.length);
-  for (let i = 0; i < to.length; i++) to[i] = column[indexes[i]!]!;
-  return to;
 }

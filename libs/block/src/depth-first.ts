@@ -28,9 +28,9 @@ export function depthFirst(symbols: Symbols, memory: Memory): { symbols: Symbols
   return { symbols: { ...symbols, stacktraces: { parent, location } }, numbers };
 }
 
-/** Returns a copy of `stacktraces` in which each is replaced by its entry in `numbers`. */
-export function renumbered(stacktraces: Uint32Array, numbers: Uint32Array, memory: Memory): Uint32Array {
-  const copy = memory.uint32(stacktraces.length);
-  for (let i = 0; i < copy.length; i++) copy[i] = numbers[stacktraces[i]!]!;
+/** Returns a copy of `indexes` in which each is replaced by its entry in `numbers`. */
+export function renumbered(indexes: Uint32Array, numbers: Uint32Array, memory: Memory): Uint32Array {
+  const copy = memory.uint32(indexes.length);
+  for (let i = 0; i < copy.length; i++) copy[i] = numbers[indexes[i]!]!;
   return copy;
 }

@@ -1,6 +1,5 @@
 export {
   type BlockMeta,
-  type BlockOrigin,
   type DatasetMeta,
   hasSection,
   INDEXED_LABELS,
@@ -10,7 +9,7 @@ export {
   type SectionCodec,
   type SectionKind,
 } from "./block-meta.ts";
-export { BlockWriter, type BlockIdentity } from "./block-writer.ts";
+export { BlockWriter } from "./block-writer.ts";
 export { buildSegment, type BuiltSegment, type SegmentDataset, type SegmentInput } from "./build-segment.ts";
 export {
   blockMetaFromWire,

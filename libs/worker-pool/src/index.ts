@@ -1,5 +1,5 @@
 export { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
-export { FairShareLimiter, type PoolTask, WorkerPool } from "./worker-pool.ts";
+export { FairShareLimiter, type InputOf, type PoolTask, WorkerPool } from "./worker-pool.ts";
 export { beginWork, reportProgress } from "./progress.ts";
 export { type RunningThread, RunningThreads } from "./thread.ts";
 export { serveCalls } from "./serve-calls.ts";

@@ -40,7 +40,7 @@ export type PoolTask<Tasks> = {
   [K in keyof Tasks]: { readonly name: K; readonly input: InputOf<Tasks[K]> };
 }[keyof Tasks];
 
-type InputOf<T> = T extends WorkerTask<infer I, infer _O> ? I : never;
+export type InputOf<T> = T extends WorkerTask<infer I, infer _O> ? I : never;
 type OutputOf<T> = T extends WorkerTask<infer _I, infer O> ? O : never;
 
 /**

@@ -6,12 +6,13 @@ import type { Clock } from "@hearth/runtime";
 import type { Identity } from "@hearth/tenancy";
 import type { IndexState } from "@hearth/tenant-store/debug-files";
 
-import type { QueryContext } from "./query-warnings.ts";
+import type { MetadataClient } from "./clients.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import type { QueryExecutor } from "./execute/query-executor.ts";
-import type { MetadataClient } from "./clients.ts";
 import type { Merger } from "./merge/merger.ts";
 import type { QueryCounter } from "./query-counter.ts";
+import type { QueryContext } from "./query-warnings.ts";
+import { queriedRange, type QueryRange, type RequestedTimes } from "./request/time-range.ts";
 
 /** The dependencies shared by all query handlers. */
 export interface QueryFrontend {
@@ -47,4 +48,13 @@ export interface QueryCall extends QueryContext {
    * protobuf or JSON bytes.
    */
   readonly responseForm: ResponseForm;
+}
+
+/** Returns the {@link queriedRange} of a request under the current limits of its tenants. */
+export function allowedRange(
+  { limitsFor, clock }: QueryFrontend,
+  times: RequestedTimes,
+  { tenants, warnings }: Pick<QueryCall, "tenants" | "warnings">,
+): QueryRange | undefined {
+  return queriedRange(times, limitsFor(tenants), clock.nowMs(), warnings);
 }

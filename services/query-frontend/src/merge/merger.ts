@@ -1,3 +1,5 @@
+import type { ChosenSides, Finding, LocatedPeak, Scan } from "@hearth/findings";
+import type { DetectionResult } from "@hearth/findings/service-contract";
 import type { EncodedResponse } from "@hearth/formats/output/message";
 import {
   type Clock,
@@ -10,23 +12,21 @@ import {
 } from "@hearth/runtime";
 import { fairnessKeyOf } from "@hearth/tenancy";
 import type { Round, RoundResult } from "@hearth/tree";
-import { type MemoryPool, type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
+import { type InputOf, type MemoryPool, type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
 
-import { OVERFLOW_WARNING, type QueryContext } from "../query-warnings.ts";
+import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { PartialResults } from "../partial-results.ts";
 import { queryError } from "../query-errors.ts";
-import type { QueryFrontendMetrics } from "../metrics.ts";
-import type { largestFunctions, Overview, overviewOf } from "./functions/function-data.ts";
-import type { Overlap } from "./overlaps/find-overlaps.ts";
+import { OVERFLOW_WARNING, type QueryContext } from "../query-warnings.ts";
 import { analysisBuffers, type AnalysisTask, functionBuffers } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
-import type { ChosenSides, Finding, LocatedPeak, Scan } from "@hearth/findings";
-import type { DetectionResult } from "@hearth/findings/service-contract";
 import type { MeasureTask, ScanTask, SidesTask, DetectionTask } from "./findings/findings-task.ts";
+import type { largestFunctions, Overview, overviewOf } from "./functions/function-data.ts";
 import type { EncodedLabelSets } from "./labels/label-sets-response.ts";
 import { mergeNeed } from "./merge-need.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
+import type { Overlap } from "./overlaps/find-overlaps.ts";
 import type { PeakTask } from "./usage/locate-peak.ts";
 
 export interface MergerSettings {
@@ -160,9 +160,7 @@ export class Merger implements AsyncDisposable {
   analysis(task: AnalysisTask, format: Encoding, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
     const buffers = analysisBuffers(task);
     const input = { task, format, maxBytes: this.#settings.maxResponseBytes };
-    return this.#analyze(buffers, call, (signal, share) =>
-      this.#analysisPool.run("analyze", input, ownBuffers(buffers), signal, share),
-    );
+    return this.#runAnalysis("analyze", input, buffers, call);
   }
 
   /** Finds out whether the backends' heaviest nodes determine the result, or we must ask again. */
@@ -176,10 +174,7 @@ export class Merger implements AsyncDisposable {
 
   /** Guesses from a profile's heavy nodes which code is the application's own. */
   overview(input: Parameters<typeof overviewOf>[0], call: MergeCall): Promise<Overview> {
-    const buffers = input.frames.flat();
-    return this.#analyze(buffers, call, (signal, share) =>
-      this.#analysisPool.run("overview", input, ownBuffers(buffers), signal, share),
-    );
+    return this.#runAnalysis("overview", input, input.frames.flat(), call);
   }
 
   /** Chooses the largest functions, for a chart of their cost over time. */
@@ -187,10 +182,7 @@ export class Merger implements AsyncDisposable {
     input: Parameters<typeof largestFunctions>[0],
     call: MergeCall,
   ): Promise<ReturnType<typeof largestFunctions>> {
-    const buffers = functionBuffers(input.data);
-    return this.#analyze(buffers, call, (signal, share) =>
-      this.#analysisPool.run("largest", input, ownBuffers(buffers), signal, share),
-    );
+    return this.#runAnalysis("largest", input, functionBuffers(input.data), call);
   }
 
   /** Detects changes in services' totals. These are copied, because a call may use them again. */
@@ -203,49 +195,32 @@ export class Merger implements AsyncDisposable {
 
   /** Sums up the versions of each service in a hash. */
   versions(reports: EncodedLabelSets, call: MergeCall): Promise<Map<string, string>> {
-    return this.#analyze(reports, call, (signal, share) =>
-      this.#analysisPool.run("versions", reports, ownBuffers(reports), signal, share),
-    );
+    return this.#runAnalysis("versions", reports, reports, call);
   }
 
   /** Matches the programs that an eBPF profiler has recorded with those of other sources. */
   overlaps(reports: Record<"ebpf" | "preferred", Uint8Array[]>, call: MergeCall): Promise<Overlap[]> {
-    const buffers = [...reports.ebpf, ...reports.preferred];
-    return this.#analyze(buffers, call, (signal, share) =>
-      this.#analysisPool.run("overlaps", reports, ownBuffers(buffers), signal, share),
-    );
+    return this.#runAnalysis("overlaps", reports, [...reports.ebpf, ...reports.preferred], call);
   }
 
   /** Finds the label values that hold a peak. */
   peak(task: PeakTask, call: MergeCall): Promise<LocatedPeak> {
-    const buffers = [...task.a.reports, ...task.b.reports];
-    return this.#analyze(buffers, call, (signal, share) =>
-      this.#analysisPool.run("peak", task, ownBuffers(buffers), signal, share),
-    );
+    return this.#runAnalysis("peak", task, [...task.a.reports, ...task.b.reports], call);
   }
 
   /** Picks the instances and times that a check for regressions can compare. */
   sides(task: SidesTask, call: MergeCall): Promise<ChosenSides> {
-    const buffers = [...task.a.reports, ...task.b.reports];
-    return this.#analyze(buffers, call, (signal, share) =>
-      this.#analysisPool.run("sides", task, ownBuffers(buffers), signal, share),
-    );
+    return this.#runAnalysis("sides", task, [...task.a.reports, ...task.b.reports], call);
   }
 
   /** Compares the profiles of one pair of selections from {@link sides}. */
   check(task: MeasureTask, call: MergeCall): Promise<Finding> {
-    const buffers = [...task.inputs.a.aggregates, ...task.inputs.b.aggregates];
-    return this.#analyze(buffers, call, (signal, share) =>
-      this.#analysisPool.run("check", task, ownBuffers(buffers), signal, share),
-    );
+    return this.#runAnalysis("check", task, [...task.inputs.a.aggregates, ...task.inputs.b.aggregates], call);
   }
 
   /** Finds the times at which the shares of one version's functions changed. */
   scan(task: ScanTask, call: MergeCall): Promise<Scan> {
-    const buffers = task.aggregates;
-    return this.#analyze(buffers, call, (signal, share) =>
-      this.#analysisPool.run("scan", task, ownBuffers(buffers), signal, share),
-    );
+    return this.#runAnalysis("scan", task, task.aggregates, call);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -253,6 +228,18 @@ export class Merger implements AsyncDisposable {
     await this.#shortPool[Symbol.asyncDispose]();
     await this.#pool[Symbol.asyncDispose]();
     if (!this.#deps.mergeThreads) await this.#threads[Symbol.asyncDispose]();
+  }
+
+  /** Runs a task of `analysis-worker.ts`, and moves the `buffers` of its input to the thread. */
+  #runAnalysis<Name extends keyof typeof analysisTasks>(
+    name: Name,
+    input: InputOf<(typeof analysisTasks)[Name]>,
+    buffers: readonly Uint8Array[],
+    call: MergeCall,
+  ) {
+    return this.#analyze(buffers, call, (signal, fairnessKey) =>
+      this.#analysisPool.run(name, input, ownBuffers(buffers), signal, fairnessKey),
+    );
   }
 
   async #analyze<Result>(

@@ -1,6 +1,6 @@
 import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
 
-import { movedValues, type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
+import { extended, movedValues, type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
 
 export const NO_START_LINES =
   "Go would reject this profile, because its functions have no start lines (Function.start_line); " +
@@ -43,11 +43,11 @@ export function joinCallees(sum: ProfileSum): ProfileSum {
     return copyOf.get(location[stack]!)!;
   });
   const stacktraces = {
-    parent: joined(
+    parent: extended(
       parent,
       valued.map((stack) => parent[stack]!),
     ),
-    location: joined(location, leaves),
+    location: extended(location, leaves),
   };
   const added = valued.map((_, index) => parent.length + index);
   const builder = new SymbolsBuilder();
@@ -74,7 +74,7 @@ function withLeafCopies(symbols: Symbols, originals: readonly number[]): Symbols
     return lineCount + line.length;
   });
   const copied = <T extends Column>(column: T): T =>
-    joined(
+    extended(
       column,
       originals.map((original) => column[original]!),
     );
@@ -85,17 +85,10 @@ function withLeafCopies(symbols: Symbols, originals: readonly number[]): Symbols
       addressLow: copied(locations.addressLow),
       addressHigh: copied(locations.addressHigh),
       isFolded: copied(locations.isFolded),
-      firstLine: joined(locations.firstLine, lineEnds),
+      firstLine: extended(locations.firstLine, lineEnds),
     },
-    lines: { functionIndex: joined(lines.functionIndex, functionIndex), line: joined(lines.line, line) },
+    lines: { functionIndex: extended(lines.functionIndex, functionIndex), line: extended(lines.line, line) },
   };
 }
 
 type Column = Uint8Array | Uint32Array | Int32Array;
-
-function joined<T extends Column>(column: T, more: ArrayLike<number>): T {
-  const longer = new (column.constructor as new (length: number) => T)(column.length + more.length);
-  longer.set(column);
-  longer.set(more, column.length);
-  return longer;
-}

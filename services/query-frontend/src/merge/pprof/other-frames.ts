@@ -1,6 +1,8 @@
 import type { StringColumn, Symbols } from "@hearth/symbols";
 import { FOLDED_TEXT } from "@hearth/tree";
 
+import { extended } from "./profile-sum.ts";
+
 /**
  * Returns a copy of `symbols` with one new stack trace for each entry in `cut`. Each new stack
  * trace extends the original with a placeholder frame named `other`, which represents the frames
@@ -47,11 +49,4 @@ export function withOtherFrames(symbols: Symbols, cut: readonly number[]): Symbo
 function withString({ bytes, offsets }: StringColumn, text: string): StringColumn {
   const added = new TextEncoder().encode(text);
   return { bytes: extended(bytes, added), offsets: extended(offsets, [bytes.length + added.length]) };
-}
-
-function extended<C extends Uint8Array | Uint32Array | Int32Array>(column: C, values: ArrayLike<number>): C {
-  const own = new (column.constructor as new (length: number) => C)(column.length + values.length);
-  own.set(column);
-  own.set(values, column.length);
-  return own;
 }

@@ -74,3 +74,14 @@ function addSamples(
   const { low, high } = samples.value;
   for (let i = 0; i < samples.count; i++) values.add(own(samples.stacktrace[i]!), low[i]!, high?.[i]);
 }
+
+/** Returns a copy of `column` with `values` appended. */
+export function extended<C extends Uint8Array | Uint32Array | Int32Array>(
+  column: C,
+  values: ArrayLike<number>,
+): C {
+  const own = new (column.constructor as new (length: number) => C)(column.length + values.length);
+  own.set(column);
+  own.set(values, column.length);
+  return own;
+}

@@ -2,10 +2,9 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type LabelNamesRequest, LabelNamesResponseSchema } from "@hearth/proto/types/v1";
 import { writtenResponse } from "@hearth/rpc";
 
-import { fetchLabelNames } from "./label-queries.ts";
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { allowedRange, type QueryCall, type QueryFrontend } from "../../query-frontend.ts";
 import { labelMatchers } from "../../request/selectors.ts";
-import { queriedRange } from "../../request/time-range.ts";
+import { fetchLabelNames } from "./label-queries.ts";
 
 /**
  * Returns the label names of the matching series, including private labels that start with `__`.
@@ -16,12 +15,7 @@ export async function labelNames(
   request: LabelNamesRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof LabelNamesResponseSchema>> {
-  const range = queriedRange(
-    request,
-    frontend.limitsFor(call.tenants),
-    frontend.clock.nowMs(),
-    call.warnings,
-  );
+  const range = allowedRange(frontend, request, call);
   if (!range) return {};
   const matchers = labelMatchers(request.matchers, "parsing label selector: failed to parse label selector");
   const names = await fetchLabelNames(frontend, { range, matchers }, call);

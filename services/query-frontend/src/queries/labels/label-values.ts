@@ -3,10 +3,9 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { type LabelValuesRequest, LabelValuesResponseSchema } from "@hearth/proto/types/v1";
 import { writtenResponse } from "@hearth/rpc";
 
-import { fetchLabelValues } from "./label-queries.ts";
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { allowedRange, type QueryCall, type QueryFrontend } from "../../query-frontend.ts";
 import { labelMatchers } from "../../request/selectors.ts";
-import { queriedRange } from "../../request/time-range.ts";
+import { fetchLabelValues } from "./label-queries.ts";
 
 /**
  * Returns the values that a label has in the matching series. The result is empty if the query's
@@ -17,12 +16,7 @@ export async function labelValues(
   request: LabelValuesRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof LabelValuesResponseSchema>> {
-  const range = queriedRange(
-    request,
-    frontend.limitsFor(call.tenants),
-    frontend.clock.nowMs(),
-    call.warnings,
-  );
+  const range = allowedRange(frontend, request, call);
   if (!range) return {};
   if (request.name === "")
     throw new InvalidArgumentError('name is required: the name of a label, such as "service_name"');

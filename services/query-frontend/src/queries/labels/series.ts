@@ -4,15 +4,15 @@ import { type SeriesRequest, SeriesResponseSchema } from "@hearth/proto/querier/
 import { writtenResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
-import { fetchSeries, listDatasetLabels } from "./label-queries.ts";
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { allowedRange, type QueryCall, type QueryFrontend } from "../../query-frontend.ts";
 import {
   labelMatchers,
   type Matcher,
   PROFILE_TYPE_LABEL,
   SERVICE_NAME_LABEL,
 } from "../../request/selectors.ts";
-import { queriedRange, type QueryRange } from "../../request/time-range.ts";
+import type { QueryRange } from "../../request/time-range.ts";
+import { fetchSeries, listDatasetLabels } from "./label-queries.ts";
 
 /**
  * Returns the distinct label sets of the matching series. Every client starts by listing the
@@ -24,12 +24,7 @@ export async function series(
   request: SeriesRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SeriesResponseSchema>> {
-  const range = queriedRange(
-    request,
-    frontend.limitsFor(call.tenants),
-    frontend.clock.nowMs(),
-    call.warnings,
-  );
+  const range = allowedRange(frontend, request, call);
   if (!range) return {};
   const matchers = labelMatchers(request.matchers, "failed to parse label selector");
   const { labelNames } = request;

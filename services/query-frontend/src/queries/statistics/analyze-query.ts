@@ -8,9 +8,8 @@ import type {
 
 import { SAMPLE_SECTIONS, sectionBytes, type PlannedBlock } from "../../plan/planned-blocks.ts";
 import { queryError } from "../../query-errors.ts";
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { allowedRange, type QueryCall, type QueryFrontend } from "../../query-frontend.ts";
 import { labelMatchers, type Matcher } from "../../request/selectors.ts";
-import { queriedRange } from "../../request/time-range.ts";
 
 /**
  * Estimates how much data a query would read, using only metadata. Segments and compacted blocks
@@ -21,12 +20,7 @@ export async function analyzeQuery(
   request: AnalyzeQueryRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof AnalyzeQueryResponseSchema>> {
-  const range = queriedRange(
-    request,
-    frontend.limitsFor(call.tenants),
-    frontend.clock.nowMs(),
-    call.warnings,
-  );
+  const range = allowedRange(frontend, request, call);
   if (!range) return {};
   const scope = {
     tenants: call.tenants,
@@ -34,7 +28,9 @@ export async function analyzeQuery(
     matchers: analyzedMatchers(request.query),
     sections: SAMPLE_SECTIONS,
   };
-  const { leaves } = await planOf(frontend, scope, call);
+  const { leaves } = await frontend.executor.plan(scope, call).catch((error: unknown) => {
+    throw queryError(error, call.signal);
+  });
   const segments = leaves.map(({ blocks }) => blocks.filter(({ meta: { level } }) => level === 0));
   const compacted = leaves.map(({ blocks }) => blocks.filter(({ meta: { level } }) => level > 0));
   const scopes = [queryScope("segments", segments), queryScope("blocks", compacted)];
@@ -62,18 +58,6 @@ const PROFILE_SECTIONS: readonly SectionKind[] = [
   SectionKind.BATCHES,
 ];
 const SYMBOL_SECTIONS: readonly SectionKind[] = [SectionKind.NAMES, SectionKind.SYMBOLS];
-
-async function planOf(
-  frontend: QueryFrontend,
-  scope: Parameters<QueryFrontend["executor"]["plan"]>[0],
-  call: QueryCall,
-): ReturnType<QueryFrontend["executor"]["plan"]> {
-  try {
-    return await frontend.executor.plan(scope, call);
-  } catch (error) {
-    throw queryError(error, call.signal);
-  }
-}
 
 /**
  * Adds up the statistics for one kind of block, either segments or compacted blocks.

@@ -9,13 +9,12 @@ import {
 import { ExemplarType } from "@hearth/proto/types/v1";
 import { writtenResponse } from "@hearth/rpc";
 
-import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import { rowBounds } from "../../merge/time-series/heatmap-response.ts";
-import { distinctGroupLabels } from "./time-series-query.ts";
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
+import { allowedRange, type QueryCall, type QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount, queriedStepMs } from "../../request/query-step.ts";
 import { HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
-import { queriedRange } from "../../request/time-range.ts";
+import { distinctGroupLabels } from "./time-series-query.ts";
 
 /**
  * Counts profiles or spans by time and value. The backends first report the range of the values,
@@ -27,12 +26,7 @@ export async function selectHeatmap(
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SelectHeatmapResponseSchema>> {
   checkShape(request);
-  const range = queriedRange(
-    request,
-    frontend.limitsFor(call.tenants),
-    frontend.clock.nowMs(),
-    call.warnings,
-  );
+  const range = allowedRange(frontend, request, call);
   if (!range) return {};
   const { matchers } = profileSelection(request.profileTypeID, request.labelSelector);
   checkTypes(request);

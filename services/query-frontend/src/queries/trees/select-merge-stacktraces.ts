@@ -12,13 +12,13 @@ import {
 import { writtenResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
-import { fetchDot } from "../pprof/dot-query.ts";
-import { fetchPprof } from "../pprof/pprof-query.ts";
-import { fetchFlameGraph, fetchTrees, type TreeQuery } from "./tree-query.ts";
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { allowedRange, type QueryCall, type QueryFrontend } from "../../query-frontend.ts";
 import { sampleSelector } from "../../request/sample-selector.ts";
 import { profileSelection } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";
+import { fetchDot } from "../pprof/dot-query.ts";
+import { fetchPprof } from "../pprof/pprof-query.ts";
+import { fetchFlameGraph, fetchTrees, type TreeQuery } from "./tree-query.ts";
 import { FLAME_GRAPH_WRAPPER, treeResponse } from "./tree-responses.ts";
 
 type Response = MessageInitShape<typeof SelectMergeStacktracesResponseSchema>;
@@ -122,12 +122,7 @@ async function dotResponse(
   call: QueryCall,
 ): Promise<Response> {
   checkSelectors(request);
-  const range = queriedRange(
-    request,
-    frontend.limitsFor(call.tenants),
-    frontend.clock.nowMs(),
-    call.warnings,
-  );
+  const range = allowedRange(frontend, request, call);
   if (!range) return {};
   const selection = profileSelection(request.profileTypeID, request.labelSelector);
   const query = {

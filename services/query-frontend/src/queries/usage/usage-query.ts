@@ -1,14 +1,14 @@
 import { MAX_CHART_STEPS, type TimeGrid } from "@hearth/analysis/usage";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
-import { sectionsFor, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
-import type { QueryFrontend } from "../../query-frontend.ts";
+import type { UsageReports } from "../../merge/usage/decode-usage.ts";
+import { sectionsFor, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
+import { type QueryScope, selectsIds, type AllowedDownsampling } from "../../plan/query-scope.ts";
+import { allowedRange, type QueryFrontend } from "../../query-frontend.ts";
 import type { SampleSelector } from "../../request/sample-filter.ts";
 import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
-import { queriedRange, type RequestedTimes, type QueryRange } from "../../request/time-range.ts";
-import type { UsageReports } from "../../merge/usage/decode-usage.ts";
-import { type QueryScope, selectsIds, type AllowedDownsampling } from "../../plan/query-scope.ts";
+import type { QueryRange, RequestedTimes } from "../../request/time-range.ts";
 
 export interface UsageQuery extends Pick<QueryScope, "proration" | "wholeSums"> {
   /** Undefined if there is nothing to read. */
@@ -37,7 +37,7 @@ export function halfOpenRange(
   times: RequestedTimes,
   call: MergeCall,
 ): QueryRange | undefined {
-  const range = queriedRange(times, frontend.limitsFor(call.tenants), frontend.clock.nowMs(), call.warnings);
+  const range = allowedRange(frontend, times, call);
   if (!range || range.startMs === range.endMs) return undefined;
   return { startMs: range.startMs, endMs: range.endMs - 1 };
 }

@@ -28,13 +28,6 @@ export const queryBackendSettings = defineSettings("Query backend", {
     category: "experimental",
     doc: "Once there are profiles, run a few queries in the background, so that the first query of a user is fast. This keeps a query thread in memory even if nobody queries. It applies to a process with both a frontend and a backend.",
   }),
-  readAhead: setting.int({
-    flag: "query-backend.read-ahead",
-    default: 8,
-    min: 1,
-    category: "experimental",
-    doc: "Number of datasets that one query reads ahead of the one being summed.",
-  }),
   resolveTimeoutMs: setting.durationMs({
     flag: "symbolizer.resolve-timeout",
     default: "10s",

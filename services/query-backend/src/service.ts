@@ -47,7 +47,6 @@ export class QueryBackendService implements AsyncDisposable {
         bucket: this.#reads ? { store: this.#reads } : deps.bucket,
         cacheBytes: settings.cacheBytes,
         workingBytes: settings.workingBytes,
-        readAhead: settings.readAhead,
         resolveTimeoutMs: settings.resolveTimeoutMs,
         threads: settings.workerThreads || 1,
       },

@@ -42,6 +42,5 @@ export interface QueryWorkerSettings {
   /** The thread's place in `budget`. */
   readonly threadIndex: number;
   readonly workingBytes: number;
-  readonly readAhead: number;
   readonly resolveTimeoutMs: number;
 }

@@ -42,6 +42,9 @@ import { TimeSlices } from "./time-slices.ts";
 /** Encoding copies a response twice, and a response that we cache is encoded twice. */
 const RESPONSE_COPIES = 4;
 
+/** The number of datasets that a leaf fetches ahead of the one that it is summing. */
+const READ_AHEAD_DATASETS = 8;
+
 const settings = workerData as QueryWorkerSettings;
 
 const store = openBucketHandle(settings.bucket);
@@ -52,7 +55,7 @@ const deps: Omit<LeafDeps, "slicer" | "openBlock"> = {
   cache: caches.sections,
   faults: new KnownFaults(systemClock),
   tables: caches.tables,
-  readAhead: settings.readAhead,
+  readAhead: READ_AHEAD_DATASETS,
 };
 const catalog = new IndexCatalog(store, caches.sections, systemClock);
 const slices = new TimeSlices({ clock: systemClock });

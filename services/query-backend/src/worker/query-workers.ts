@@ -33,7 +33,6 @@ export interface QueryWorkersSettings {
   readonly cacheBytes: number;
   /** The memory for the running queries of each thread. */
   readonly workingBytes?: number;
-  readonly readAhead: number;
   readonly resolveTimeoutMs: number;
   /** The maximum number of worker threads. Must be at least 1. */
   readonly threads: number;
@@ -199,7 +198,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
 const WHOLE_LEAF: LeafWork = { groups: [], data: [] };
 
 function setUpThread(
-  { bucket, workingBytes = DEFAULT_WORKING_BYTES, readAhead, resolveTimeoutMs }: QueryWorkersSettings,
+  { bucket, workingBytes = DEFAULT_WORKING_BYTES, resolveTimeoutMs }: QueryWorkersSettings,
   budget: CacheBudget,
   threadIndex: number,
 ): ThreadSetup<Request> {
@@ -209,7 +208,6 @@ function setUpThread(
     budget: budget.shared,
     threadIndex,
     workingBytes,
-    readAhead,
     resolveTimeoutMs,
   };
   const sender = new BlockSender();

@@ -69,7 +69,6 @@ describe("QueryWorkers", () => {
       bucket: { dir },
       cacheBytes: 1 << 20,
       resolveTimeoutMs: 10_000,
-      readAhead: 1,
       threads: 2,
       startCostBytes: 0,
     };

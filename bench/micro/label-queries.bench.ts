@@ -6,7 +6,7 @@ import { systemClock } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { bench, group } from "mitata";
 
-import { QueryWarnings } from "../../services/query-frontend/src/query-warnings.ts";
+import { QueryWarnings } from "../../services/query-frontend/src/query-context.ts";
 import { CorruptBlocks } from "../../services/query-frontend/src/corruption/corrupt-blocks.ts";
 import { LABEL_SECTIONS } from "../../services/query-frontend/src/plan/planned-blocks.ts";
 import { PartialResults } from "../../services/query-frontend/src/partial-results.ts";

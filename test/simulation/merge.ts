@@ -2,8 +2,7 @@ import type { RollupPeriod } from "@hearth/block";
 import { coversLabels, compileDeletion, deletedSpans, type CompiledDeletion } from "@hearth/block/deletions";
 import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 
-import { mergedLineage } from "../../libs/block/src/merge/lineage.ts";
-import { mergedBlockId } from "../../libs/block/src/merge/merged-block-id.ts";
+import { mergedBlockId, mergedLineage } from "../../libs/block/src/merge/output-identity.ts";
 import { planMerge } from "../../libs/block/src/merge/plan-merge.ts";
 import type { CompactionJob } from "../../services/compaction-worker/src/jobs/job.ts";
 import { isIn } from "./check-rollups.ts";

@@ -36,13 +36,13 @@ export const OPERATION_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "restore: a second merge reuses the ID of the first",
-    "libs/block/src/merge/merged-block-id.ts",
+    "libs/block/src/merge/output-identity.ts",
     'token ?? ""',
     '""',
   ),
   bug(
     "restore: a lineage has only the direct sources",
-    "libs/block/src/merge/lineage.ts",
+    "libs/block/src/merge/output-identity.ts",
     "origin?.lineage;",
     "undefined;",
   ),

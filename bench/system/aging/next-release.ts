@@ -16,8 +16,12 @@ import { fingerprint, labelsOf } from "@hearth/labels";
 import { stringAt, type StringColumn, type Symbols } from "@hearth/symbols";
 
 import { encodeSymbolSections } from "../../../libs/block/src/arrange-symbols.ts";
-import { SectionReader, SectionWriter } from "../../../libs/block/src/codec/section-bytes.ts";
-import { compressSection, openSection } from "../../../libs/block/src/codec/section-codec.ts";
+import {
+  compressSection,
+  openSection,
+  SectionReader,
+  SectionWriter,
+} from "../../../libs/block/src/codec/section-codec.ts";
 import { encodeSubsamples } from "../../../libs/block/src/subsamples/subsamples-section.ts";
 import { sectionOf } from "../../../libs/block/src/dataset-reader.ts";
 import { encodeSeriesSection } from "../../../libs/block/src/sections/series-section.ts";

@@ -1,12 +1,9 @@
-import type { Memory } from "@hearth/columns";
-import type { StringColumn, Symbols } from "@hearth/symbols";
+import { heap, type Memory } from "@hearth/columns";
+import { type StringColumn, StringInterner, type Symbols } from "@hearth/symbols";
 
 import type { EncodedSection } from "./codec/section-codec.ts";
 import { renumbered } from "./depth-first.ts";
-import { functionNames } from "./function-names.ts";
-import { orderByAddress } from "./order-by-address.ts";
-import { encodeNames } from "./sections/names-section.ts";
-import { encodeSymbols } from "./sections/symbols-section.ts";
+import { encodeNames, encodeSymbols } from "./sections/symbols-section.ts";
 
 /** Yields the sections `names` and `symbols`. */
 export function* encodeSymbolSections(symbols: Symbols, memory: Memory): Generator<EncodedSection> {
@@ -23,7 +20,7 @@ export function* encodeSymbolSections(symbols: Symbols, memory: Memory): Generat
  * Locations are sorted by address to keep the address deltas small. Stack traces are not
  * renumbered.
  */
-export function arrangeSymbols(symbols: Symbols, known: KnownNames, memory: Memory): Symbols {
+function arrangeSymbols(symbols: Symbols, known: KnownNames, memory: Memory): Symbols {
   return sortLocations(withNamesFirst(symbols, known, memory), memory);
 }
 
@@ -154,5 +151,78 @@ function sortLocations(symbols: Symbols, memory: Memory): Symbols {
 
 function isZero(column: Uint32Array): boolean {
   for (let i = 0, count = column.length; i < count; i++) if (column[i] !== 0) return false;
+  return true;
+}
+
+/** A deduplicated table of function names. */
+export interface FunctionNames {
+  readonly interner: StringInterner;
+  /** Maps each function to the index of its name in `interner`. */
+  readonly nameOf: Uint32Array;
+}
+
+/** Assigns a number to each distinct function name. */
+function functionNames({ functions, strings }: Symbols, memory: Memory): FunctionNames {
+  const interner = new StringInterner(memory, functions.name.length);
+  const nameOf = memory.uint32(functions.name.length);
+  for (let i = 0; i < nameOf.length; i++) {
+    const name = functions.name[i]!;
+    nameOf[i] = interner.intern(strings.bytes, strings.offsets[name]!, strings.offsets[name + 1]!);
+  }
+  return { interner, nameOf };
+}
+
+/** The bits that each pass of the radix sort handles. A 32-bit word takes three passes. */
+const DIGIT_BITS = 11;
+const DIGITS = 1 << DIGIT_BITS;
+
+/**
+ * Returns the indexes of the given 64-bit addresses, sorted by ascending address. The sort is
+ * stable, and index 0 always stays first.
+ *
+ * @param low - the lower 32 bits of each address.
+ * @param high - the upper 32 bits of each address.
+ * @remarks We use a radix sort, which runs in linear time and needs no comparator. With a
+ *   comparison sort, most of the time needed to write a small block would be spent in the
+ *   comparator.
+ */
+export function orderByAddress(low: Uint32Array, high: Uint32Array, memory: Memory = heap): Uint32Array {
+  let order = memory.uint32(Math.max(0, low.length - 1));
+  for (let i = 0; i < order.length; i++) order[i] = i + 1;
+  let spare = memory.uint32(order.length);
+  const starts = memory.uint32(DIGITS + 1);
+  for (const half of [low, high]) {
+    for (let shift = 0; shift < 32; shift += DIGIT_BITS) {
+      if (!sortByDigit({ from: order, to: spare, starts }, half, shift)) continue;
+      [order, spare] = [spare, order];
+    }
+  }
+  const whole = memory.uint32(low.length);
+  whole.set(order, low.length - order.length);
+  return whole;
+}
+
+interface SortPass {
+  readonly from: Uint32Array;
+  readonly to: Uint32Array;
+  /** Scratch space that tracks the next output position for each digit value. */
+  readonly starts: Uint32Array;
+}
+
+/**
+ * Runs one pass of the radix sort, ordering the entries by the digit at bit offset `shift`. If all
+ * entries have the same digit, it returns false and leaves `to` untouched.
+ */
+function sortByDigit({ from, to, starts }: SortPass, keys: Uint32Array, shift: number): boolean {
+  starts.fill(0);
+  for (let i = 0; i < from.length; i++) starts[((keys[from[i]!]! >>> shift) & (DIGITS - 1)) + 1]!++;
+  for (let digit = 0; digit < DIGITS; digit++) {
+    if (starts[digit + 1] === from.length) return false;
+    starts[digit + 1]! += starts[digit]!;
+  }
+  for (let i = 0; i < from.length; i++) {
+    const entry = from[i]!;
+    to[starts[(keys[entry]! >>> shift) & (DIGITS - 1)]!++] = entry;
+  }
   return true;
 }

@@ -28,8 +28,7 @@ import { encodeProfiles, type StoredRows } from "./sections/profiles-section.ts"
 import { SamplesWriter } from "./sections/samples-writer.ts";
 import { encodeSeriesSection } from "./sections/series-section.ts";
 import { symbolCounts } from "./sections/symbols-section.ts";
-import { PageSampler } from "./subsamples/page-sampler.ts";
-import { encodeSubsampleSections } from "./subsamples/write-subsamples.ts";
+import { encodeSubsampleSections, PageSampler } from "./subsamples/write-subsamples.ts";
 import { encodeMinutes } from "./sums/summed-section.ts";
 import { encodeSymbolSections } from "./arrange-symbols.ts";
 import { sequence } from "./subsamples/retained-samples.ts";

@@ -57,13 +57,17 @@ export { decodeProfiles, decodeTotals, type StoredRows } from "./sections/profil
 export { NO_SAMPLES } from "./sections/samples-section.ts";
 export { PAGE_VALUES } from "./sections/samples-writer.ts";
 export { decodeSeriesSection } from "./sections/series-section.ts";
-export { decodeSymbols } from "./sections/symbols-section.ts";
-export { decodeNames } from "./sections/names-section.ts";
+export { decodeNames, decodeSymbols } from "./sections/symbols-section.ts";
 export { SegmentSet } from "./segment-set.ts";
 export { faultsOfBlock, VERIFY_READ_BYTES, verifyBlock } from "./verify-block.ts";
 export { mayHaveReplaced } from "./replacement.ts";
-export { type Subsample, decodeSubsamples } from "./subsamples/subsamples-section.ts";
-export { fetchRetainedSamples, pageOfRetainedSamples, downsamplePage } from "./subsamples/read-subsample.ts";
+export {
+  decodeSubsamples,
+  downsamplePage,
+  fetchRetainedSamples,
+  pageOfRetainedSamples,
+  type Subsample,
+} from "./subsamples/subsamples-section.ts";
 export { DuplicateFilter } from "./duplicate-filter.ts";
 export {
   type BlockKind,
@@ -97,6 +101,5 @@ export {
 } from "./sums/summed-section.ts";
 
 export { rowsCostMs, samplesCostMs, SAMPLING_INTERVALS } from "./read-cost.ts";
-export { DURATION_BUCKET_MS } from "./sums/summed-rows.ts";
-export { typedRows } from "./typed-rows.ts";
+export { DURATION_BUCKET_MS, typedRows } from "./sums/summed-rows.ts";
 export { seedOf } from "./subsamples/retained-samples.ts";

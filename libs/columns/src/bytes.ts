@@ -1,7 +1,7 @@
 import { DataLossError } from "@hearth/errors";
 
 import { heap, type Memory } from "./arena.ts";
-import { grown } from "./grown.ts";
+import { grown } from "./arrays.ts";
 import { MAX_VARINT_BYTES, MAX_VARINT53_BYTES, VarintReader, writeVarint } from "./varint.ts";
 
 const TWO_32 = 2 ** 32;

@@ -1,17 +1,16 @@
 export { Arena, heap, type Memory } from "./arena.ts";
 export { ByteReader, ByteWriter } from "./bytes.ts";
-export { copied, grown } from "./grown.ts";
-export { picked } from "./picked.ts";
+export { copied, grown, picked } from "./arrays.ts";
 export {
-  ExactSums,
+  clampTotal,
+  type ExactColumn,
   exactColumnFromBigInts,
+  ExactSums,
   exactToBigInt,
   LARGEST,
   LARGEST_HIGH,
   WORD,
-  type ExactColumn,
-} from "./exact/exact-column.ts";
-export { clampTotal } from "./exact/clamp-total.ts";
+} from "./exact-column.ts";
 export {
   MAX_VARINT_BYTES,
   MAX_VARINT32_BYTES,

@@ -1,4 +1,4 @@
-export { addressName, binaryName, frameName } from "./address-name.ts";
+export { addressName, binaryName, frameName, unsymbolizedMappings } from "./unsymbolized-frames.ts";
 export { expandStacks, type FrameNumbers, mergeStacks } from "./call-nodes.ts";
 export { checkSymbols } from "./check-symbols.ts";
 export { ALL_MAPPING_FLAGS } from "./columns.ts";
@@ -19,8 +19,6 @@ export { PairInterner } from "./pair-interner.ts";
 export { PrefixTree } from "./prefix-tree.ts";
 export { SlotTable } from "./slot-table.ts";
 export { StringInterner } from "./string-interner.ts";
-export { stringAt } from "./string-at.ts";
+export { copyString, stringAt, viewOf } from "./strings.ts";
 export { SymbolsBuilder, withAncestors } from "./symbols-builder.ts";
 export { RUNTIME_LIBRARY, splitFile, systemPrefixOf, withSystemBinaries } from "./system-binaries.ts";
-export { unsymbolizedMappings } from "./unsymbolized-mappings.ts";
-export { copyString, viewOf } from "./pick-strings.ts";

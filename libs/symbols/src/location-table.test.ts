@@ -2,7 +2,7 @@ import { heap } from "@hearth/columns";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { type SourceLocations, LocationTable } from "./location-table.ts";
-import { NOT_MERGED } from "./symbols-merge.ts";
+import { NOT_MERGED } from "./symbols-builder.ts";
 
 interface Sketch {
   readonly mapping: number;

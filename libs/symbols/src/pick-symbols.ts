@@ -1,8 +1,7 @@
 import { heap, type Memory } from "@hearth/columns";
 import type { LineColumns, LocationColumns, Symbols } from "./columns.ts";
-import { pickStrings } from "./pick-strings.ts";
-import { withAncestors } from "./symbols-builder.ts";
-import { NOT_MERGED } from "./symbols-merge.ts";
+import { pickStrings } from "./strings.ts";
+import { NOT_MERGED, withAncestors } from "./symbols-builder.ts";
 
 /**
  * Extracts the symbols used by the given stack traces, and renumbers them as `SymbolsBuilder`

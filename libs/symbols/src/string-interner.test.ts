@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { StringInterner } from "./string-interner.ts";
-import { NOT_MERGED } from "./symbols-merge.ts";
+import { NOT_MERGED } from "./symbols-builder.ts";
 
 const texts = fc.array(fc.string({ unit: fc.constantFrom("a", "b", "é"), maxLength: 9 }), { maxLength: 60 });
 

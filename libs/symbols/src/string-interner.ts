@@ -1,7 +1,7 @@
 import { grown, heap, type Memory } from "@hearth/columns";
 import type { StringColumn } from "./columns.ts";
 import { equalViews, hashView } from "./hash.ts";
-import { copyString, pickStrings, viewOf } from "./pick-strings.ts";
+import { copyString, pickStrings, viewOf } from "./strings.ts";
 import { doubledSlots, placeSlot } from "./slot-table.ts";
 
 const encoder = new TextEncoder();

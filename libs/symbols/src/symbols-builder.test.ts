@@ -3,9 +3,8 @@ import fc from "fast-check";
 import { checkSymbols } from "./check-symbols.ts";
 import type { Symbols } from "./columns.ts";
 import { pickSymbols } from "./pick-symbols.ts";
-import { stringAt } from "./string-at.ts";
-import { SymbolsBuilder } from "./symbols-builder.ts";
-import { NOT_MERGED } from "./symbols-merge.ts";
+import { stringAt } from "./strings.ts";
+import { NOT_MERGED, SymbolsBuilder } from "./symbols-builder.ts";
 import { StringInterner } from "./string-interner.ts";
 
 /**

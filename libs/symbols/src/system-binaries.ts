@@ -4,7 +4,7 @@
  * as in `libz.so.1!deflate.c`. Stored and exported profiles keep their files as they are.
  */
 import type { Symbols } from "./columns.ts";
-import { stringAt } from "./string-at.ts";
+import { stringAt } from "./strings.ts";
 
 /** Matches the libraries that load and run a program, wherever they are installed. */
 export const RUNTIME_LIBRARY =

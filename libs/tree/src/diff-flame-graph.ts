@@ -1,8 +1,17 @@
 import { ExactSums, exactToBigInt, LARGEST, type ExactColumn, WORD } from "@hearth/columns";
 
-import { addDistance, addFrom, type BarRows, type Extents, largest, placeAbove, placeAfter } from "./bars.ts";
+import {
+  addDistance,
+  addFrom,
+  type BarRows,
+  type Extents,
+  largest,
+  NameList,
+  placeAbove,
+  placeAfter,
+  ROOT_NAME,
+} from "./bars.ts";
 import { isAtLeast, kthLargest, ZERO, type ExactValue } from "./kth-largest.ts";
-import { NameList, ROOT_NAME } from "./name-list.ts";
 import { sortedChildren, type SortedChildren } from "./sorted-children.ts";
 import { TreeBuilder, type TreeNodes } from "./tree-builder.ts";
 import { FOLDED, treeTotals, type Tree } from "./tree.ts";

@@ -1,7 +1,16 @@
 import { ExactSums, exactToBigInt } from "@hearth/columns";
 
-import { addDistance, addFrom, type BarRows, type Extents, largest, placeAbove, placeAfter } from "./bars.ts";
-import { NameList, ROOT_NAME } from "./name-list.ts";
+import {
+  addDistance,
+  addFrom,
+  type BarRows,
+  type Extents,
+  largest,
+  NameList,
+  placeAbove,
+  placeAfter,
+  ROOT_NAME,
+} from "./bars.ts";
 import { sortedChildren, type SortedChildren } from "./sorted-children.ts";
 import { treeTotals, type Tree } from "./tree.ts";
 

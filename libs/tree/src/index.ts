@@ -10,5 +10,4 @@ export { SKETCH_MARGIN, SketchBuilder, type SketchInput } from "./sketch/sketch-
 export { type EncodedSketch, encodeSketch, type Candidates, roughValues } from "./sketch/sketch.ts";
 export { NOT_IN_TREE, TreeBuilder, type TreeNodes } from "./tree-builder.ts";
 export { decodeTree, encodeTree } from "./tree-codec.ts";
-export { emptyTree, FOLDED, FOLDED_TEXT, treeTotals, type Tree } from "./tree.ts";
-export { truncateTree } from "./truncate-tree.ts";
+export { emptyTree, FOLDED, FOLDED_TEXT, type Tree, treeTotals, truncateTree } from "./tree.ts";

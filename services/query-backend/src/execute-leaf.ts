@@ -1,25 +1,29 @@
 import { create } from "@bufbuild/protobuf";
 import { type DatasetMeta, isUnmerged, type RangeReader } from "@hearth/block";
-import { DataLossError, InvalidArgumentError } from "@hearth/errors";
-import { type InvokeResponse, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
+import { DataLossError, InvalidArgumentError, NotFoundError } from "@hearth/errors";
+import {
+  AllowedOmissions,
+  type InvokeResponse,
+  InvokeResponseSchema,
+  type Omission,
+  OmissionSchema,
+} from "@hearth/proto/hearth/query/v1";
 import { mapAhead, throwIfAborted, type TimeSlicer } from "@hearth/runtime";
-import { accumulatorOf } from "./queries/accumulators.ts";
+
+import { BufferBudget, CoalescingReader, type Extent, wantedRanges } from "./leaf/fetch/coalescing-reader.ts";
+import { DatasetSource, itemKey } from "./leaf/fetch/dataset-source.ts";
+import { isFault, type KnownFaults } from "./leaf/fetch/known-faults.ts";
+import type { SectionCache } from "./leaf/fetch/section-cache.ts";
+import type { Symbolizer } from "./leaf/fetch/symbolizer.ts";
+import { idLookupOf, type LeafRequest } from "./leaf/leaf-request.ts";
+import { SumSelector, UnsuitableRollup } from "./leaf/select/select-sums.ts";
+import { type Needs, readsSamples } from "./leaf/selection.ts";
+import { DatasetStacks } from "./leaf/stacks/dataset-stacks.ts";
+import type { SharedTables } from "./leaf/stacks/shared-tables.ts";
 import { type Postponed, readRows } from "./leaf/sum/dataset-reads.ts";
 import { DatasetResults } from "./leaf/sum/dataset-results.ts";
-import { DatasetSource, itemKey } from "./leaf/fetch/dataset-source.ts";
-import { DatasetStacks } from "./leaf/stacks/dataset-stacks.ts";
-import type { Symbolizer } from "./leaf/fetch/symbolizer.ts";
-import { type KnownFaults, isFault } from "./leaf/fetch/known-faults.ts";
-import type { LeafRequest } from "./leaf/leaf-request.ts";
 import { LeafSums } from "./leaf/sum/leaf-sums.ts";
-import { Omissions } from "./leaf/fetch/omissions.ts";
-import type { SectionCache } from "./leaf/fetch/section-cache.ts";
-import { idLookupOf } from "./leaf/id-lookup.ts";
-import { type Needs, readsSamples } from "./leaf/selection.ts";
-import type { SharedTables } from "./leaf/stacks/shared-tables.ts";
-import { type Extent, BufferBudget, CoalescingReader } from "./leaf/fetch/coalescing-reader.ts";
-import { wantedRanges } from "./leaf/fetch/wanted-ranges.ts";
-import { SumSelector, UnsuitableRollup } from "./leaf/select/select-sums.ts";
+import { accumulatorOf } from "./queries/accumulators.ts";
 
 /** The number of segments that a leaf fetches ahead of the one that it is reading. */
 const SEGMENTS_AHEAD = 24;
@@ -227,4 +231,46 @@ function combinedNeeds(all: readonly Needs[], { queries }: LeafRequest): Needs {
     calls: all.some((needs) => needs.calls),
     symbols: all.some((needs) => needs.symbols),
   };
+}
+
+/**
+ * Collects the datasets that were skipped because they could not be read. If the request does not
+ * allow a dataset to be skipped, the leaf fails instead.
+ */
+class Omissions {
+  readonly #all: Omission[] = [];
+  readonly #allowed: AllowedOmissions;
+  readonly #faults: KnownFaults;
+
+  constructor(allowed: AllowedOmissions, faults: KnownFaults) {
+    this.#allowed = allowed;
+    this.#faults = faults;
+  }
+
+  /** The omitted datasets in request order, which doesn't depend on which read failed first. */
+  get all(): Omission[] {
+    return this.#all.toSorted((a, b) => a.block - b.block || a.dataset - b.dataset);
+  }
+
+  /**
+   * Records that a dataset is being left out of the result because it could not be read.
+   *
+   * @param error - the error that the read failed with.
+   * @throws {Error} rethrows `error` if it does not indicate corrupt or missing data, or if the
+   *   request does not allow such data to be skipped.
+   */
+  add({ blockPosition, position, blockId }: DatasetSource, error: unknown): undefined {
+    const isMissing = error instanceof NotFoundError;
+    const allowsMissing = this.#allowed === AllowedOmissions.CORRUPT_OR_MISSING;
+    const allowsCorrupt = allowsMissing || this.#allowed === AllowedOmissions.CORRUPT;
+    if (!allowsCorrupt || !(isMissing || error instanceof DataLossError)) throw error;
+    // A missing object may simply have been replaced by compaction, so we fail and let the frontend
+    // replan the query with fresh metadata. However, if the object was still missing after a recent
+    // replan, another attempt would not help, so we skip the dataset instead.
+    if (isMissing && !allowsMissing && !this.#faults.get(blockId)) throw error;
+    if (isMissing && allowsMissing) this.#faults.remember(blockId, error);
+    this.#all.push(
+      create(OmissionSchema, { block: blockPosition, dataset: position, isMissing, reason: error.message }),
+    );
+  }
 }

@@ -12,10 +12,9 @@ import {
 } from "@hearth/rpc";
 import { onlyReads } from "@hearth/server";
 
-import { QueryWarnings, WARNING_HEADER } from "./query-warnings.ts";
+import { QueryWarnings, SourcePreference, WARNING_HEADER } from "./query-context.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { unusedFields } from "./request/unused-fields.ts";
-import { SourcePreference } from "./source-preference.ts";
 import { ClientQuery, EXPLANATION_HEADER } from "./client-query.ts";
 
 /** The function that handles a method. */

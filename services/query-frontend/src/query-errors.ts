@@ -9,7 +9,7 @@ import {
   rejection,
 } from "@hearth/errors";
 import { abortReason } from "@hearth/rpc";
-import { durationText } from "./request/duration-text.ts";
+import { durationText } from "./request/time-range.ts";
 
 /** Clients recognize a timeout by this text. */
 export const TIMEOUT_MESSAGE =

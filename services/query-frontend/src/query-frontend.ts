@@ -11,7 +11,7 @@ import type { QueryFrontendSettings } from "./config.ts";
 import type { QueryExecutor } from "./execute/query-executor.ts";
 import type { Merger } from "./merge/merger.ts";
 import type { QueryCounter } from "./query-counter.ts";
-import type { QueryContext } from "./query-warnings.ts";
+import type { QueryContext } from "./query-context.ts";
 import { queriedRange, type QueryRange, type RequestedTimes } from "./request/time-range.ts";
 
 /** The dependencies shared by all query handlers. */

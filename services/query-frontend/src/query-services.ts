@@ -1,36 +1,30 @@
+import { UnimplementedError } from "@hearth/errors";
 import { AnalysisService, BinariesService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import type { ServiceRegistration } from "@hearth/rpc";
 
 import { analysisQuery } from "./analysis-query.ts";
-import { fetchOutliersTask } from "./queries/findings/outliers-task.ts";
-import { fetchHistoryTask } from "./queries/functions/history-task.ts";
-import { fetchPeakTask } from "./queries/peaks/peak-task.ts";
-import { fetchProfileListTask } from "./queries/profiles/profile-list-task.ts";
-import { fetchComparisonTask } from "./queries/aggregates/comparison-task.ts";
-import { fetchProfileTask } from "./queries/functions/profile-task.ts";
-import { fetchLabelTotalsTask } from "./queries/usage/label-totals-task.ts";
-import { fetchLineCostsTask } from "./queries/lines/line-costs-task.ts";
-import { fetchTopFunctionsTask } from "./queries/functions/top-functions-task.ts";
 import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";
 import { implementQueries } from "./implement-queries.ts";
+import { fetchComparisonTask } from "./queries/aggregates/comparison-task.ts";
 import { auditTarget, findingsHandlers } from "./queries/findings/findings-handlers.ts";
-import type { QueryFrontend } from "./query-frontend.ts";
-import { analyzeQuery } from "./queries/statistics/analyze-query.ts";
-import { diff } from "./queries/trees/diff.ts";
-import { getGroupTotals } from "./queries/time-series/get-group-totals.ts";
-import { getProfileStats } from "./queries/statistics/get-profile-stats.ts";
-import { labelNames } from "./queries/labels/label-names.ts";
-import { labelValues } from "./queries/labels/label-values.ts";
+import { fetchOutliersTask } from "./queries/findings/outliers-task.ts";
+import { fetchHistoryTask } from "./queries/functions/history-task.ts";
+import { fetchProfileTask } from "./queries/functions/profile-task.ts";
+import { fetchTopFunctionsTask } from "./queries/functions/top-functions-task.ts";
+import { labelNames, labelValues, profileTypes, series } from "./queries/labels/label-handlers.ts";
+import { fetchLineCostsTask } from "./queries/lines/line-costs-task.ts";
+import { fetchPeakTask } from "./queries/peaks/peak-task.ts";
 import { listUnsymbolizedBinaries } from "./queries/pprof/list-unsymbolized-binaries.ts";
-import { profileTypes } from "./queries/labels/profile-types.ts";
-import { queryAnomalies } from "./queries/time-series/query-anomalies.ts";
+import { selectMergeProfile } from "./queries/pprof/pprof-query.ts";
+import { fetchProfileListTask } from "./queries/profiles/profile-list-task.ts";
+import { analyzeQuery, getProfileStats } from "./queries/statistics/statistics-handlers.ts";
+import { getGroupTotals, selectSeries } from "./queries/time-series/select-series.ts";
 import { selectHeatmap } from "./queries/time-series/select-heatmap.ts";
-import { selectMergeProfile } from "./queries/pprof/select-merge-profile.ts";
-import { selectStacks } from "./queries/trees/select-merge-stacktraces.ts";
-import { selectSeries } from "./queries/time-series/select-series.ts";
-import { series } from "./queries/labels/series.ts";
+import { diff, selectStacks } from "./queries/trees/tree-handlers.ts";
+import { fetchLabelTotalsTask } from "./queries/usage/label-totals-task.ts";
+import type { QueryFrontend } from "./query-frontend.ts";
 
 /** Lists every method of the query APIs. The compiler reports a method that is missing here. */
 export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueries): ServiceRegistration[] {
@@ -78,4 +72,11 @@ export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueri
       },
     ),
   ];
+}
+
+/** Rejects the call, and names the method that does a similar job. */
+export function queryAnomalies(): never {
+  throw new UnimplementedError(
+    "QueryAnomalies is not implemented; hearth.v1.AnalysisService/ListChanges finds spikes and lasting changes",
+  );
 }

@@ -8,13 +8,12 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
-import { QueryWarnings } from "./query-warnings.ts";
+import { QueryWarnings } from "./query-context.ts";
 import { ClientQuery } from "./client-query.ts";
 import { LABEL_SECTIONS } from "./plan/planned-blocks.ts";
-import { series } from "./queries/labels/series.ts";
+import { series } from "./queries/labels/label-handlers.ts";
 import { selectSeries } from "./queries/time-series/select-series.ts";
-import { diff } from "./queries/trees/diff.ts";
-import { selectStacks } from "./queries/trees/select-merge-stacktraces.ts";
+import { diff, selectStacks } from "./queries/trees/tree-handlers.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL } from "./request/selectors.ts";
 

@@ -17,7 +17,7 @@ import { ManualClock } from "@hearth/testing";
 import { Threads } from "@hearth/worker-pool";
 import { afterAll } from "@jest/globals";
 
-import { QueryWarnings } from "../src/query-warnings.ts";
+import { QueryWarnings } from "../src/query-context.ts";
 import type { AsyncQueries } from "../src/async/async-queries.ts";
 import { queryFrontendSettings, type QueryFrontendSettings } from "../src/config.ts";
 import { CorruptBlocks } from "../src/corruption/corrupt-blocks.ts";

@@ -62,7 +62,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     "rate-limiter.ts",
     "upload-limits.ts",
     "recent-profiles.ts",
-    "running-queries.ts",
+    "query-executor.ts",
     "series-frequency.ts",
     "tenant-names.ts",
     "thread-loads.ts",

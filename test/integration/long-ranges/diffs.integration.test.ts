@@ -15,7 +15,7 @@ import { rollupOf } from "../../../libs/block/test/support/downsampled.ts";
 import { blockId } from "../../../libs/block/test/support/merge-fixture.ts";
 import type { StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";
 import { ClientQuery } from "../../../services/query-frontend/src/client-query.ts";
-import { renderDiff } from "../../../services/query-frontend/src/queries/trees/render-diff.ts";
+import { renderDiff } from "../../../services/query-frontend/src/queries/trees/render.ts";
 import { QueryParameters } from "../../../services/query-frontend/src/request/query-parameters.ts";
 import { callOf } from "../../../services/query-frontend/test/fakes.ts";
 import { CALM, CLUSTER, EXACT, FIRST_MS } from "./fleet.ts";

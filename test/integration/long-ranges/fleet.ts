@@ -9,7 +9,7 @@ import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 
 import type { StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";
-import { WARNING_HEADER } from "../../../services/query-frontend/src/query-warnings.ts";
+import { WARNING_HEADER } from "../../../services/query-frontend/src/query-context.ts";
 import { START_MS } from "../../../services/query-frontend/test/fakes.ts";
 import { storeBlocks } from "./bucket.ts";
 import { CPU, type Pushed } from "./model.ts";

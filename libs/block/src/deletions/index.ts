@@ -1,24 +1,20 @@
 export {
-  compileDeletion,
-  coversLabels,
   type CompiledDeletion,
-  type DataDeletion,
-  type LabelCondition,
-} from "./data-deletion.ts";
-export { deletedSpans, type DeletedSpans, type SeriesDeletion } from "./deleted-spans.ts";
-export {
+  compileDeletion,
   conditionFromWire,
   conditionToWire,
+  coversLabels,
+  type DataDeletion,
+  deletesTenant,
   deletionFromWire,
+  type DeletionInForce,
+  deletionInForceFromWire,
   deletionsOfBlock,
   deletionToWire,
-} from "./deletion-codec.ts";
-export {
-  deletesTenant,
-  deletionInForceFromWire,
   EVERY_SERIES,
+  type LabelCondition,
   mayCover,
-  tenantDeletedMs,
-  type DeletionInForce,
   type ProfileExtent,
-} from "./deletion-in-force.ts";
+  tenantDeletedMs,
+} from "./data-deletion.ts";
+export { deletedSpans, type DeletedSpans, type SeriesDeletion } from "./deleted-spans.ts";

@@ -13,7 +13,7 @@ import {
 } from "../block-meta.ts";
 import { BlockWriter, type OpenDataset } from "../block-writer.ts";
 import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts";
-import { decodeDataset } from "../decode-dataset.ts";
+import { decodeDataset, SourceDatasetReads, SourceReader } from "./source-reader.ts";
 import { fetchBlockMeta } from "../fetch-block-meta.ts";
 import { BLOCK_FORMATS } from "../format-versions.ts";
 import type { ByteSink } from "../byte-sink.ts";
@@ -21,14 +21,10 @@ import { readSamplePages, type PageSource } from "../read-sample-pages.ts";
 import { decodeBatches } from "../sections/batch-sections.ts";
 import { PAGE_VALUES } from "../sections/samples-writer.ts";
 import { isShortLived, type BlockKind } from "../block-kind.ts";
-import { DatasetMerge, type MergeChunk } from "./dataset-merge.ts";
-import { deletedRows } from "./deleted-rows.ts";
+import { DatasetMerge, deletedRows, type MergeChunk } from "./dataset-merge.ts";
 import { faultOf, FaultySourcesError, type SourceFault } from "./faulty-sources-error.ts";
-import { mergedLineage } from "./lineage.ts";
-import { mergedBlockId } from "./merged-block-id.ts";
+import { mergedBlockId, mergedLineage } from "./output-identity.ts";
 import type { MergePlan, PlannedDataset, PlannedOutput, SourceDataset } from "./plan-merge.ts";
-import { SourceDatasetReads } from "./source-dataset-reads.ts";
-import { SourceReader } from "./source-reader.ts";
 
 /** Default for {@link MergeInput.maxReads}. */
 const DEFAULT_MAX_READS = 8;

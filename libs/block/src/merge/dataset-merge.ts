@@ -5,19 +5,23 @@
  */
 import { type Arena, copied, type Memory } from "@hearth/columns";
 import {
-  RowMerger,
-  TimeSums,
   type ExcludedRows,
   type ProfileRows,
+  RowMerger,
   type RowOrder,
   type SamplePage,
+  TimeSums,
 } from "@hearth/profile";
 import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
+
+import { isShortLived } from "../block-kind.ts";
+import type { DatasetMeta } from "../block-meta.ts";
 import type { OpenDataset } from "../block-writer.ts";
+import { coversLabels, type CompiledDeletion } from "../deletions/data-deletion.ts";
+import { deletedSpans } from "../deletions/deleted-spans.ts";
 import { depthFirst, renumbered } from "../depth-first.ts";
 import { MergeVerifier } from "./merge-verifier.ts";
 import type { MergePlan } from "./plan-merge.ts";
-import { isShortLived } from "../block-kind.ts";
 
 /** Rows that share symbols: a merged source dataset, or one batch of an unmerged one. */
 export interface MergeChunk extends ProfileRows {
@@ -49,7 +53,7 @@ interface AddedChunk extends Pick<MergeChunk, "series" | "pages"> {
 }
 
 /** A merge that sums rows by time collects this many pages' worth of values at once. */
-export const SUMMED_PAGES = 16;
+const SUMMED_PAGES = 16;
 
 export class DatasetMerge {
   /** The number of rows that were dropped as duplicates. */
@@ -173,4 +177,38 @@ function markStacktraces({ rows, selected, samples: { stacktrace } }: SamplePage
   for (const row of selected)
     for (let i = rows.firstSample[row]!; i < rows.firstSample[row + 1]!; i++)
       used[stacktrace[i]!] = stacktrace[i]!;
+}
+
+/**
+ * Finds the rows in a dataset that match any of the given deletions. Label matchers are evaluated
+ * once per series rather than once per row.
+ *
+ * @returns the rows to exclude, or undefined if no rows match.
+ */
+export function deletedRows(
+  { series, rows }: ProfileRows,
+  { tenant, minTimeMs, maxTimeMs }: DatasetMeta,
+  deletions: readonly CompiledDeletion[],
+): ExcludedRows | undefined {
+  const touching = deletions.filter(
+    (deletion) => deletion.tenant === tenant && minTimeMs < deletion.endMs && maxTimeMs >= deletion.startMs,
+  );
+  if (touching.length === 0) return undefined;
+  const spans = deletedSpans(
+    series.length,
+    touching.map(({ matchers, startMs, endMs }) => ({
+      series: series.flatMap(({ labels }, number) => (coversLabels(matchers, labels) ? [number] : [])),
+      startMs,
+      endMs,
+    })),
+  );
+  if (!spans) return undefined;
+  const isExcluded = new Uint8Array(rows.count);
+  let count = 0;
+  for (let row = 0; row < rows.count; row++) {
+    if (!spans.isDeleted(rows.series[row]!, rows.timeMs[row]!)) continue;
+    isExcluded[row] = 1;
+    count++;
+  }
+  return count === 0 ? undefined : { isExcluded, count };
 }

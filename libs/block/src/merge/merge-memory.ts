@@ -11,7 +11,7 @@
  */
 import type { DatasetCounts } from "../codec/dataset-payload.ts";
 import { isReadWhole } from "./source-reader.ts";
-import { finestRetainedCount } from "../subsamples/page-sampler.ts";
+import { finestRetainedCount } from "../subsamples/write-subsamples.ts";
 import type { BlockKind } from "../block-kind.ts";
 
 /** What the prediction needs to know about a source. */

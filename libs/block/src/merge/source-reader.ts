@@ -1,6 +1,15 @@
-import { isUnmerged, type BlockMeta, type DatasetMeta, type SectionKind } from "../block-meta.ts";
+import type { Memory } from "@hearth/columns";
+import { DataLossError } from "@hearth/errors";
+import { labelsOf } from "@hearth/labels";
+import type { Series } from "@hearth/profile";
+import type { Symbols } from "@hearth/symbols";
+
+import { type BlockMeta, type DatasetMeta, isUnmerged, type SectionKind } from "../block-meta.ts";
 import { fetchStoredSections, type RangeReader, sectionOf, type StoredSection } from "../dataset-reader.ts";
-import { DATASET_SECTIONS } from "../decode-dataset.ts";
+import { decodeProfiles, type StoredRows } from "../sections/profiles-section.ts";
+import { decodeSeriesSection } from "../sections/series-section.ts";
+import { decodeNames, decodeSymbols } from "../sections/symbols-section.ts";
+import type { SourceDataset } from "./plan-merge.ts";
 
 /**
  * If a block is no larger than this, we fetch all of its datasets in a single request. For such a
@@ -73,4 +82,96 @@ export class SourceReader {
     this.#whole ??= this.read(0, this.#meta.datasets.reduce(endOf, 0), signal);
     return (await this.#whole).subarray(offset, offset + length);
   };
+}
+
+/** The outcome of reading one dataset from a source block. */
+export type SourceDatasetRead =
+  | { readonly type: "read"; readonly sections: readonly StoredSection[] }
+  | { readonly type: "failed"; readonly error: unknown };
+
+/**
+ * Reads the source datasets of a merge in order, prefetching the next few. Prefetched
+ * datasets stay compressed to save memory.
+ */
+export class SourceDatasetReads {
+  readonly #datasets: Iterator<SourceDataset>;
+  readonly #readers: ReadonlyMap<string, SourceReader>;
+  readonly #signal: AbortSignal;
+  /**
+   * The queue of reads that have been started but not yet consumed by {@link next}. It only becomes
+   * empty once all datasets have been consumed.
+   */
+  readonly #started: Promise<SourceDatasetRead>[] = [];
+
+  /**
+   * Creates the reader and immediately starts prefetching the first of `datasets`.
+   *
+   * @param options.maxReads - the number of datasets to read concurrently, at least 1.
+   */
+  constructor(
+    datasets: readonly SourceDataset[],
+    readers: ReadonlyMap<string, SourceReader>,
+    { maxReads, signal }: { maxReads: number; signal: AbortSignal },
+  ) {
+    this.#datasets = datasets[Symbol.iterator]();
+    this.#readers = readers;
+    this.#signal = signal;
+    for (let i = 0; i < maxReads; i++) this.#start();
+  }
+
+  /**
+   * Returns the result of reading the next dataset. A failed read is reported in the result, so the
+   * promise never rejects. Call this method at most once per dataset.
+   */
+  async next(): Promise<SourceDatasetRead> {
+    const read = await this.#started.shift()!;
+    this.#start();
+    return read;
+  }
+
+  #start(): void {
+    const { value: dataset, done } = this.#datasets.next();
+    if (!done) this.#started.push(this.#read(dataset));
+  }
+
+  async #read({ block, dataset }: SourceDataset): Promise<SourceDatasetRead> {
+    try {
+      return { type: "read", sections: await this.#readers.get(block)!.fetch(dataset, this.#signal) };
+    } catch (error) {
+      return { type: "failed", error };
+    }
+  }
+}
+
+/** The sections that {@link decodeDataset} needs. */
+export const DATASET_SECTIONS: readonly SectionKind[] = ["series", "profiles", "names", "symbols"];
+
+/**
+ * Decodes everything but the samples of a merged dataset, for which `isUnmerged` is false.
+ *
+ * @param sections - the decompressed {@link DATASET_SECTIONS}.
+ * @param symbolMemory - the allocator for the symbols. It is not used for the other columns.
+ * @throws {DataLossError} if a section is corrupt or contradicts the metadata.
+ */
+export function decodeDataset(
+  dataset: DatasetMeta,
+  sections: ReadonlyMap<SectionKind, Uint8Array>,
+  symbolMemory: Memory,
+): { series: Series[]; stored: StoredRows; symbols: Symbols } {
+  const index = decodeSeriesSection(sections.get("series")!);
+  const names = decodeNames(sections.get("names")!, symbolMemory);
+  const symbols = decodeSymbols(sections.get("symbols")!, names, symbolMemory);
+  const counts = { series: index.count, samples: dataset.sampleCount };
+  const stored = decodeProfiles(sections.get("profiles")!, counts);
+  const { rows } = stored;
+  if (rows.count !== dataset.profileCount) {
+    throw new DataLossError(
+      `block: wrong number of rows: actual=${rows.count} expected=${dataset.profileCount}`,
+    );
+  }
+  const series = Array.from({ length: index.count }, (_, i) => ({
+    labels: labelsOf(index, i),
+    fingerprint: index.fingerprints[i]!,
+  }));
+  return { series, stored, symbols };
 }

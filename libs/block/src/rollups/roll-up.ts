@@ -1,10 +1,37 @@
+import { heap, WORD } from "@hearth/columns";
+import { labelValue } from "@hearth/labels";
+import { DurationInferrer, Intervals } from "@hearth/profile";
 import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
+import { SymbolsBuilder } from "@hearth/symbols";
+
+import type { RollupPeriod, TimeSpan } from "../block-kind.ts";
+import { INDEXED_LABELS, PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import { BlockWriter } from "../block-writer.ts";
+import type { ByteSink } from "../byte-sink.ts";
+import type { DatasetCounts } from "../codec/dataset-payload.ts";
+import type { EncodedSection } from "../codec/section-codec.ts";
+import { depthFirst } from "../depth-first.ts";
+import { DuplicateFilter } from "../duplicate-filter.ts";
 import { namesProblem } from "../indexed-labels.ts";
 import type { MergedBlock, MergeSource } from "../merge/block-merge.ts";
-import type { ByteSink } from "../byte-sink.ts";
-import type { RollupPeriod } from "../block-kind.ts";
-import { ServiceRollup } from "./service-rollup.ts";
+import { encodeSeriesSection } from "../sections/series-section.ts";
+import { downsample } from "../subsamples/downsample.ts";
+import {
+  encodeSubsampleSections,
+  MAX_RETAINED_SAMPLES,
+  retainedCountsOf,
+} from "../subsamples/write-subsamples.ts";
+import { RetainedSampleList, sequence } from "../subsamples/retained-samples.ts";
+import { type BuiltSums, isProgramLabel, measureRows, RowSummer, typedRows } from "../sums/summed-rows.ts";
+import { encodeSummedRows, type SummedKind } from "../sums/summed-section.ts";
+import {
+  readSourceSamples,
+  readSourceRows,
+  type RollupSource,
+  type SourceRows,
+  type WantedSamples,
+} from "./rollup-source.ts";
 
 export interface RollupInput<Sink extends ByteSink> {
   /** All blocks of one tenant that overlap the period. None may be a segment. */
@@ -51,4 +78,214 @@ export async function rollUp<Sink extends ByteSink>(
   const timeMs = Math.max(...sources.map(({ meta }) => ulidTimeMs(meta.id)));
   // The block lists no sources (`origin`), or it would be mistaken for their replacement.
   return { meta: writer.finish(ulidFrom(timeMs, input.entropy)), sink };
+}
+
+/**
+ * A rollup stores subsamples: random selections of the samples. The finest retains one for this
+ * many values. Queries with narrow filters can still read the original blocks.
+ */
+const DOWNSAMPLING_FACTOR = 256;
+/**
+ * A busy program may have few, large values. Without this minimum, each retained sample would stand
+ * for so much that queries across many services would be imprecise.
+ */
+const MIN_RETAINED_PER_TYPE = 4096;
+const SUBSAMPLE_RATIO = 3;
+
+/** A label with more values probably has one for each request, so summing would save no rows. */
+const MAX_LABEL_VALUES = 10_000;
+
+/** The job memory to budget per retained sample and stack trace: about twice their real size. */
+const JOB_BYTES = { perRetainedSample: 256, perStack: 160 };
+const ROWS_SHARE = 1 / 4;
+/** The memory needed to infer the duration of a row whose profile states none. */
+const INFERENCE_BYTES_PER_ROW = 64;
+const MAX_ATTEMPTS = 8;
+
+/** The dataset's counts have 32 bits. */
+const MAX_COUNT = 2 ** 32 - 1;
+
+/**
+ * Builds one service's dataset in a rollup, a downsampled copy of a period. A first pass over the
+ * rows chooses the labels and the sampling intervals (the value per retained sample). If the second
+ * pass outgrows its memory, it starts again with fewer samples or labels.
+ */
+class ServiceRollup {
+  readonly #sources: readonly RollupSource[];
+  readonly #job: { readonly period: TimeSpan; readonly memoryBytes: number };
+  readonly #signal: AbortSignal;
+  readonly #types = new Map<string, { number: number; total: number; valueCount: number }>();
+  /** The values of each label, up to just beyond the limit. A missing label has the empty value. */
+  readonly #labels = new Map<string, Set<string>>();
+  /** The counts of the source profiles, from which planners predict the cost of an exact query. */
+  readonly #counts = { seriesCount: 0, profileCount: 0, sampleCount: 0, stacktraceCount: 0, symbolBytes: 0 };
+  readonly #times = { minTimeMs: Infinity, maxTimeMs: 0 };
+  readonly #inferrer = new DurationInferrer();
+  readonly #inferred = new Map<RollupSource, () => Uint32Array>();
+  #rowsToInferCount = 0;
+
+  /** @param sources - sorted by their start. */
+  constructor(
+    sources: readonly RollupSource[],
+    job: { period: TimeSpan; memoryBytes: number },
+    signal: AbortSignal,
+  ) {
+    this.#sources = sources;
+    this.#job = job;
+    this.#signal = signal;
+  }
+
+  async writeTo(writer: BlockWriter): Promise<void> {
+    for (const source of this.#sources) {
+      const rows = await readSourceRows(source, this.#job.period, this.#signal);
+      this.#count(source, rows);
+      this.#collectWithoutDuration(source, rows);
+    }
+    if (this.#counts.profileCount === 0) return;
+    const { tenant, service } = this.#sources[0]!.meta;
+    const all = this.#sources.flatMap(({ meta }) => meta.labelSets);
+    const labelSets = [...new Map(all.map((labels) => [JSON.stringify(labels), labels])).values()];
+    writer.addEncoded({ tenant, service, labelSets, ...this.#times, ...this.#counts }, await this.#encode());
+  }
+
+  /**
+   * Collects the rows without a duration, to infer their durations from all sources together. A
+   * source that exceeds the memory for this is inferred alone.
+   */
+  #collectWithoutDuration(source: RollupSource, part: SourceRows): void {
+    const typed = typedRows(part);
+    const withoutDuration = new Intervals(typed).rowsWithoutDuration(sequence(part.rows.count));
+    this.#rowsToInferCount += withoutDuration.length;
+    if (this.#rowsToInferCount * INFERENCE_BYTES_PER_ROW <= ROWS_SHARE * this.#job.memoryBytes)
+      this.#inferred.set(source, this.#inferrer.add(typed, withoutDuration));
+  }
+
+  #count({ meta }: RollupSource, { index, rows, selected, typeOf }: SourceRows): void {
+    for (const row of selected) {
+      const name = typeOf(row);
+      if (!this.#types.has(name))
+        this.#types.set(name, { number: this.#types.size, total: 0, valueCount: 0 });
+      const type = this.#types.get(name)!;
+      type.total += rows.total.low[row]! + WORD * (rows.total.high?.[row] ?? 0);
+      type.valueCount += rows.firstSample[row + 1]! - rows.firstSample[row]!;
+      this.#times.minTimeMs = Math.min(this.#times.minTimeMs, rows.timeMs[row]!);
+      this.#times.maxTimeMs = Math.max(this.#times.maxTimeMs, rows.timeMs[row]!);
+    }
+    for (const { name, values, valueOf } of index.columns) {
+      const known = this.#labels.get(name) ?? this.#labels.set(name, new Set()).get(name)!;
+      if (valueOf.includes(0)) known.add("");
+      for (const value of values) if (known.size <= MAX_LABEL_VALUES) known.add(value);
+    }
+    for (const key of Object.keys(this.#counts) as (keyof DatasetCounts)[])
+      this.#counts[key] = Math.min(
+        MAX_COUNT,
+        this.#counts[key] + Math.ceil((meta[key] * selected.length) / rows.count),
+      );
+  }
+
+  async #encode(): Promise<EncodedSection[]> {
+    const varying = [...this.#labels]
+      .filter(([name, { size }]) => size > 1 && !INDEXED_LABELS.includes(name))
+      .sort(([, a], [, b]) => b.size - a.size);
+    const names = varying.map(([name]) => name);
+    let droppedCount = varying.filter(([, { size }]) => size > MAX_LABEL_VALUES).length;
+    const types = [...this.#types.values()];
+    const retainedCounts = retainedCountsOf(
+      types.map(({ valueCount }) => valueCount),
+      {
+        downsamplingFactor: DOWNSAMPLING_FACTOR,
+        minPerType: MIN_RETAINED_PER_TYPE,
+        maxInAll: Math.min(MAX_RETAINED_SAMPLES, this.#job.memoryBytes / JOB_BYTES.perRetainedSample),
+      },
+    );
+    let samplingIntervals = types.map(({ total }, i) => total / retainedCounts[i]!);
+
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      const hours = new RowSummer(HOUR_MS, names.slice(0, droppedCount));
+      const minutes = new RowSummer(
+        MINUTE_MS,
+        names.filter((name, i) => i < droppedCount || !isProgramLabel(name)),
+      );
+      const result = await this.#attempt({ hours, minutes }, samplingIntervals);
+      if (result === "too many rows") droppedCount++;
+      else if (result === "too many stacks")
+        samplingIntervals = samplingIntervals.map((interval) => SUBSAMPLE_RATIO * interval);
+      else return result;
+    }
+    // No attempt fit. An empty dataset lets queries find the service and read its source blocks.
+    return [{ kind: "series", raw: encodeSeriesSection([]), compression: "normal" }];
+  }
+
+  async #attempt(
+    { hours, minutes }: Record<SummedKind, RowSummer>,
+    samplingIntervals: readonly number[],
+  ): Promise<EncodedSection[] | "too many rows" | "too many stacks"> {
+    const { period, memoryBytes } = this.#job;
+    const duplicates = new DuplicateFilter(this.#sources.map(({ meta }) => meta));
+    const joined = { list: new RetainedSampleList(), symbols: new SymbolsBuilder(), samplingIntervals };
+    for (const [position, source] of this.#sources.entries()) {
+      const stored = await readSourceRows(source, period, this.#signal);
+      const part = {
+        ...stored,
+        selected: duplicates.newRows(position, stored.index, stored.rows, stored.selected),
+      };
+      if (part.selected.length === 0) continue;
+      const measured = measureRows(part, this.#inferred.get(source)?.());
+      const keys = hours.add(measured);
+      minutes.add(measured);
+      if (hours.sizeBytes + minutes.sizeBytes > ROWS_SHARE * memoryBytes) return "too many rows";
+      const samplingIntervalOf = (row: number): number =>
+        samplingIntervals[this.#types.get(part.typeOf(row))?.number ?? -1] || Infinity;
+      await this.#addRetainedSamples(source, { ...part, keys, samplingIntervalOf }, joined);
+      if (joined.symbols.stacktraceCount * JOB_BYTES.perStack > memoryBytes) return "too many stacks";
+    }
+    const sums = hours.build();
+    const [subsamples, retained] = this.#subsamplesOf(sums, joined);
+    // A query reads `hours` together with `subsamples`, so the two are stored side by side.
+    const ofMinutes = encodeSummedRows(minutes.build(), { kind: "minutes", ...this.#times });
+    return [ofMinutes, encodeSummedRows(sums, { kind: "hours", ...this.#times }), subsamples!, retained!];
+  }
+
+  /** Downsamples a source before it is joined, so that memory depends only on the result. */
+  async #addRetainedSamples(
+    source: RollupSource,
+    wanted: WantedSamples,
+    joined: JoinedSamples,
+  ): Promise<void> {
+    const { list, symbols } = await readSourceSamples(source, wanted, this.#signal);
+    const lastRows = new Map(Array.from(wanted.selected, (row) => [wanted.keys[row]!, row]));
+    const keys = Uint32Array.from(lastRows.keys());
+    const rows = {
+      timeMs: Float64Array.from(lastRows.values(), (row) => wanted.rows.timeMs[row]!),
+      type: Uint32Array.from(lastRows.values(), (row) => this.#types.get(wanted.typeOf(row))!.number),
+    };
+    const retained = downsample(
+      list.build(keys),
+      symbols,
+      rows,
+      joined.samplingIntervals.map((samplingInterval) => samplingInterval / 2),
+    );
+    const numberOf = joined.symbols.merge(symbols, retained.stack);
+    for (const [row, key] of keys.entries()) joined.list.addRow(retained, row, key, numberOf);
+  }
+
+  #subsamplesOf(sums: BuiltSums, joined: JoinedSamples): EncodedSection[] {
+    const { symbols, numbers } = depthFirst(joined.symbols.view(), heap);
+    const types = sums.series.map(
+      ({ labels }) => this.#types.get(labelValue(labels, PROFILE_TYPE_LABEL))!.number,
+    );
+    const rows = { timeMs: sums.rows.timeMs, type: sums.rows.series.map((series) => types[series]!) };
+    const finest = downsample(joined.list.build(sums.keys, numbers), symbols, rows, joined.samplingIntervals);
+    return encodeSubsampleSections({ ...sums, symbols }, finest, {
+      ratio: SUBSAMPLE_RATIO,
+      hasSamples: false,
+    });
+  }
+}
+
+interface JoinedSamples {
+  readonly list: RetainedSampleList;
+  readonly symbols: SymbolsBuilder;
+  /** The sampling interval of each profile type in the finest subsample. */
+  readonly samplingIntervals: readonly number[];
 }

@@ -3,18 +3,16 @@ import type { SeriesIndex } from "@hearth/labels";
 import { throwIfAborted } from "@hearth/runtime";
 import type { Symbols } from "@hearth/symbols";
 import { type DatasetMeta, hasSection, PROFILE_TYPE_LABEL } from "../block-meta.ts";
-import { decodeSubsamples } from "../subsamples/subsamples-section.ts";
+import { decodeSubsamples, fetchRetainedSamples } from "../subsamples/subsamples-section.ts";
 import { RetainedSampleList, seedOf, sequence } from "../subsamples/retained-samples.ts";
-import { fetchRetainedSamples } from "../subsamples/read-subsample.ts";
 import { fetchSections, type RangeReader } from "../dataset-reader.ts";
 import { faultOf, FaultySourcesError } from "../merge/faulty-sources-error.ts";
 import { readSamplePages } from "../read-sample-pages.ts";
-import { decodeNames } from "../sections/names-section.ts";
+import { decodeNames, decodeSymbols } from "../sections/symbols-section.ts";
 import { decodeProfiles, type StoredRows } from "../sections/profiles-section.ts";
 import { decodeSeriesSection } from "../sections/series-section.ts";
-import { decodeSymbols } from "../sections/symbols-section.ts";
 import type { TimeSpan, BlockKind } from "../block-kind.ts";
-import { MAX_RETAINED_SAMPLES } from "../subsamples/page-sampler.ts";
+import { MAX_RETAINED_SAMPLES } from "../subsamples/write-subsamples.ts";
 
 /** A dataset in one of the blocks that a rollup (a downsampled copy of a period) is made from. */
 export interface RollupSource {

@@ -7,8 +7,7 @@ import { crc32 } from "node:zlib";
 import { DataLossError } from "@hearth/errors";
 import type { SampleColumns, Series } from "@hearth/profile";
 import type { Section } from "../block-meta.ts";
-import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
-import type { EncodedSection } from "../codec/section-codec.ts";
+import { type EncodedSection, SectionReader, SectionWriter } from "../codec/section-codec.ts";
 import { fetchStored, type RangeReader } from "../dataset-reader.ts";
 import type { StoredRows } from "./profiles-section.ts";
 

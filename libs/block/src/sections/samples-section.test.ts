@@ -7,7 +7,7 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { parquetMetadata, parquetReadObjects } from "hyparquet";
 import { blockId, never, readerOf } from "../../test/support/merge-fixture.ts";
-import { DATASET_SECTIONS, decodeDataset } from "../decode-dataset.ts";
+import { DATASET_SECTIONS, decodeDataset } from "../merge/source-reader.ts";
 import { BlockWriter, fetchSections, MemorySink, readSamplePages, type PageSource } from "../index.ts";
 import { decodeProfiles, encodeProfiles } from "./profiles-section.ts";
 import { kindOfLevel } from "../block-kind.ts";

@@ -3,8 +3,8 @@ import { DataLossError } from "@hearth/errors";
 import { StringInterner, stringAt } from "@hearth/symbols";
 import type { Series } from "@hearth/profile";
 import { type LabelColumn, type SeriesIndex, buildSeriesIndex } from "@hearth/labels";
-import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
-import { readStrings, writeStrings } from "./names-section.ts";
+import { SectionReader, SectionWriter } from "../codec/section-codec.ts";
+import { readStrings, writeStrings } from "./symbols-section.ts";
 
 /**
  * Encodes the `series` section, which contains a string table, the number of series, one column per

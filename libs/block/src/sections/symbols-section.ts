@@ -1,4 +1,5 @@
 import { heap, type Memory } from "@hearth/columns";
+import { DataLossError } from "@hearth/errors";
 import {
   checkSymbols,
   type FunctionColumns,
@@ -9,9 +10,9 @@ import {
   type StringColumn,
   type Symbols,
 } from "@hearth/symbols";
+
 import type { DatasetMeta } from "../block-meta.ts";
-import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
-import { readStrings, writeStrings } from "./names-section.ts";
+import { SectionReader, SectionWriter } from "../codec/section-codec.ts";
 
 /*
  * Function names are stored at the start of the `names` section, and all other symbol data in the
@@ -221,4 +222,48 @@ function readStacktraces(reader: SectionReader, memory: Memory): StacktraceColum
   for (let i = 1; i < count; i++) parent[i] = i - reader.uint();
   for (let i = 1; i < count; i++) location[i] = reader.uint();
   return { parent, location };
+}
+
+/** Encodes a dataset's `names` section. */
+export function encodeNames(names: StringColumn, memory: Memory = heap): Uint8Array {
+  const writer = new SectionWriter(memory);
+  writeStrings(writer, names);
+  return writer.written();
+}
+
+/**
+ * Decodes a dataset's `names` section. The returned names point into `bytes` and are not copied.
+ *
+ * @param memory - the allocator for the string offsets.
+ * @throws {DataLossError} if the section is corrupt.
+ */
+export function decodeNames(bytes: Uint8Array, memory: Memory = heap): StringColumn {
+  const reader = new SectionReader(bytes, "names");
+  const names = readStrings(reader, memory);
+  reader.end();
+  return names;
+}
+
+/** Writes a list of strings: the count, each string's length, and the concatenated bytes. */
+export function writeStrings(writer: SectionWriter, { bytes, offsets }: StringColumn): void {
+  writer.uint(offsets.length - 1);
+  for (let i = 1; i < offsets.length; i++) writer.uint(offsets[i]! - offsets[i - 1]!);
+  writer.bytes(bytes);
+}
+
+/**
+ * Reads a list of strings that was written by {@link writeStrings}.
+ *
+ * @throws {DataLossError} if the list is truncated.
+ */
+export function readStrings(reader: SectionReader, memory: Memory = heap): StringColumn {
+  const count = reader.count();
+  const offsets = memory.uint32(count + 1);
+  let end = 0;
+  for (let i = 1; i <= count; i++) {
+    end += reader.uint();
+    if (end > 0xffffffff) throw new DataLossError("block: strings take more than 4 GiB");
+    offsets[i] = end;
+  }
+  return { bytes: reader.bytes(end), offsets };
 }

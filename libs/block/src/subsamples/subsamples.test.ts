@@ -4,9 +4,13 @@ import { seededRandom } from "@hearth/runtime";
 import { buildProfileColumns, type RowSketch, stackOf } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import { downsampledBlock, readSubsamples } from "../../test/support/downsampled.ts";
-import { type Subsample, decodeRetainedSamples, encodeRetainedSamples } from "./subsamples-section.ts";
+import {
+  decodeRetainedSamples,
+  downsamplePage,
+  encodeRetainedSamples,
+  type Subsample,
+} from "./subsamples-section.ts";
 import { type RetainedSamples, sequence, apportion, sumOf } from "./retained-samples.ts";
-import { downsamplePage } from "./read-subsample.ts";
 import { downsample } from "./downsample.ts";
 
 const labels = { __profile_type__: "cpu", service_name: "shop" };

@@ -17,13 +17,14 @@ import {
   seriesKey,
   SharedProfiles,
   type TypedRows,
+  withFirstTimes,
 } from "@hearth/profile";
 import { MAX_EFFECTIVE_DURATION_MS } from "@hearth/profile/cadence";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { PairInterner } from "@hearth/symbols";
+
 import { PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import { sequence } from "../subsamples/retained-samples.ts";
-import { typedRows } from "../typed-rows.ts";
 
 /** Some rows of a dataset, and the time interval that each covers. */
 export interface MeasuredRows {
@@ -231,5 +232,24 @@ function emptySum(series: number): Sum {
     durationSumMs: 0,
     area: 0,
     ownProfiles: 0,
+  };
+}
+
+/** Adds each series' profile type, which is needed to work out the time that each row covers. */
+export function typedRows(dataset: {
+  readonly index: SeriesIndex;
+  readonly rows: RowColumns;
+  readonly resolutionMs?: number | undefined;
+}): TypedRows & Pick<SeriesIndex, "fingerprints"> {
+  const { index, rows, resolutionMs } = dataset;
+  const column = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);
+  const types: string[] = [];
+  for (let series = 0; series < index.count; series++)
+    types.push(column?.values[column.valueOf[series]! - 1] ?? "");
+  return {
+    rows: withFirstTimes({ rows, types, resolutionMs }),
+    types,
+    resolutionMs,
+    fingerprints: index.fingerprints,
   };
 }

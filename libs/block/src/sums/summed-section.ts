@@ -4,19 +4,18 @@ import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import { Intervals, meanDurationMs, type ProfileRows, type RowColumns } from "@hearth/profile";
 import { MIN_CADENCE_MS } from "@hearth/profile/cadence";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
-import { SectionReader, SectionWriter } from "../codec/section-bytes.ts";
-import type { EncodedSection } from "../codec/section-codec.ts";
+import { type EncodedSection, SectionReader, SectionWriter } from "../codec/section-codec.ts";
 import { sequence, sumOf } from "../subsamples/retained-samples.ts";
 import { decodeSeriesSection, encodeSeriesSection } from "../sections/series-section.ts";
 import type { BlockKind } from "../block-kind.ts";
-import { typedRows } from "../typed-rows.ts";
 import {
   type BuiltSums,
-  emptyColumns,
   DURATION_BUCKET_MS,
+  emptyColumns,
   isProgramLabel,
   measureRows,
   RowSummer,
+  typedRows,
 } from "./summed-rows.ts";
 
 export const SUMMED_INTERVALS_MS = { minutes: MINUTE_MS, hours: HOUR_MS } as const;

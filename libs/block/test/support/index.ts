@@ -1,3 +1,3 @@
 export { buildMergedSegment } from "./merged-segment.ts";
 export { readBlockMeta } from "./read-block-meta.ts";
-export { mergedLineage } from "../../src/merge/lineage.ts";
+export { mergedLineage } from "../../src/merge/output-identity.ts";

@@ -2,7 +2,7 @@ import { ProfileMerger, type ProfileColumns } from "@hearth/profile";
 import { Arena, heap } from "@hearth/columns";
 import { PageCollector } from "@hearth/testing";
 import { OPTIONAL_SECTIONS } from "../../src/block-meta.ts";
-import { decodeDataset } from "../../src/decode-dataset.ts";
+import { decodeDataset } from "../../src/merge/source-reader.ts";
 import {
   type DatasetMeta,
   decodeBatches,

@@ -1,4 +1,4 @@
-import { grown } from "../grown.ts";
+import { grown } from "../arrays.ts";
 
 const COMMA = 0x2c;
 const QUOTE = 0x22;

@@ -1,4 +1,4 @@
-import { grown } from "../grown.ts";
+import { grown } from "../arrays.ts";
 import { MAX_VARINT_BYTES, MAX_VARINT32_BYTES, writeVarint } from "../varint.ts";
 import { bytesTag, fixedTag, numberTag } from "./wire-type.ts";
 

@@ -3,7 +3,7 @@ import type { Intervals, RowColumns, SampleColumns } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 import type { CallTree } from "./call-table.ts";
 import type { SubsampleChoice } from "./subsample-choice.ts";
-import type { IdLookup } from "./id-lookup.ts";
+import type { IdLookup } from "./leaf-request.ts";
 
 /**
  * Specifies what a query needs to read from a dataset, besides the series. A leaf (one backend's

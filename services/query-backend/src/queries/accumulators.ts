@@ -2,7 +2,7 @@ import { assertNever } from "@hearth/errors";
 import type { Accumulator } from "../leaf/sum/accumulator.ts";
 import type { LeafQuery, LeafRequest } from "../leaf/leaf-request.ts";
 import { aggregatesAccumulator } from "./aggregates/aggregates-query.ts";
-import { labelNamesAccumulator, labelValuesAccumulator, seriesAccumulator } from "./labels/label-queries.ts";
+import { labelNamesAccumulator, labelValuesAccumulator, seriesAccumulator } from "./label-queries.ts";
 import { linesAccumulator } from "./lines/lines-query.ts";
 import { pprofAccumulator } from "./pprof/pprof-query.ts";
 import { profilesAccumulator } from "./profiles/profiles-query.ts";

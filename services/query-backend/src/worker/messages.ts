@@ -1,7 +1,7 @@
 import type { BucketHandle } from "@hearth/object-store";
 import type { TaskCall } from "@hearth/worker-pool";
 import type { PackedBlocks } from "./block-exchange.ts";
-import type { SharedBudget } from "./cache-budget.ts";
+import type { SharedBudget } from "./thread-caches.ts";
 
 /** What the main thread asks of a query worker. */
 export type WorkerCall = LeafCall | SweepCall | PoolCall;

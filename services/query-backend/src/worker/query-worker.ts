@@ -32,11 +32,10 @@ import { SharedTables } from "../leaf/stacks/shared-tables.ts";
 import { leafRequestFromWire } from "../validate-request.ts";
 import { IndexCatalog } from "../symbols/index-catalog.ts";
 import { LeafSymbolizer } from "../symbols/leaf-symbolizer.ts";
-import { CacheBudget } from "./cache-budget.ts";
+import { CacheBudget, ThreadCaches } from "./thread-caches.ts";
 
 import type { LeafCall, LeafReply, QueryWorkerSettings, WorkerCall } from "./messages.ts";
 
-import { ThreadCaches } from "./thread-caches.ts";
 import { TimeSlices } from "./time-slices.ts";
 
 /** Encoding copies a response twice, and a response that we cache is encoded twice. */

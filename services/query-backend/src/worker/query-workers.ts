@@ -20,11 +20,10 @@ import {
 import { DEFAULT_WORKING_BYTES } from "../leaf/stacks/memory-limits.ts";
 import { SWEEP_INTERVAL_MS } from "../leaf/fetch/section-cache.ts";
 import { BlockSender } from "./block-exchange.ts";
-import { CacheBudget } from "./cache-budget.ts";
+import { CacheBudget, METADATA_SHARE } from "./thread-caches.ts";
 import { leafNeed } from "./leaf-need.ts";
 import type { LeafCall, LeafReply, PoolCall, QueryWorkerSettings, WorkerCall } from "./messages.ts";
 import { joinResponses, type LeafWork, threadShareOf, readsStacks, worksOf } from "./split-leaf.ts";
-import { METADATA_SHARE } from "./thread-caches.ts";
 import { type Assignment, ThreadLoads } from "./thread-loads.ts";
 
 export interface QueryWorkersSettings {

@@ -1,6 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { CacheBudget } from "./cache-budget.ts";
-import { ThreadCaches } from "./thread-caches.ts";
+import { CacheBudget, ThreadCaches } from "./thread-caches.ts";
 
 const MB = 2 ** 20;
 

@@ -1,18 +1,20 @@
-import { create, toBinary } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { ConnectError } from "@connectrpc/connect";
 import { DomainError } from "@hearth/errors";
 import {
   AsyncQueryResponseSchema,
   AsyncQueryStatus,
+  type SelectMergeStacktracesRequest,
+  SelectMergeStacktracesRequestSchema as RequestSchema,
   SelectMergeStacktracesResponseSchema as ResponseSchema,
 } from "@hearth/proto/querier/v1";
 
-import { QueryWarnings } from "../query-warnings.ts";
 import { ClientQuery } from "../client-query.ts";
+import { selectMergeStacktraces } from "../queries/trees/tree-handlers.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { selectMergeStacktraces } from "../queries/trees/select-merge-stacktraces.ts";
+import { QueryWarnings } from "../query-context.ts";
 import type { QueryResult } from "./query-folder.ts";
-import { decodeStoredRequest } from "./stored-request.ts";
 
 const MAX_RESULT_BYTES = 16 * 2 ** 20;
 
@@ -56,4 +58,27 @@ export function failedResult(requestId: string, errorMessage: string): QueryResu
     async: { requestId, status: AsyncQueryStatus.FAILURE, errorMessage },
   });
   return { response: toBinary(ResponseSchema, message), warning: "" };
+}
+
+/**
+ * The warnings about a request, such as its unknown fields, must also come with its result. They
+ * are stored in an extra field of the request, whose number the public message will never reach.
+ */
+const WARNING_FIELD = 100_000;
+
+export function encodeStoredRequest(
+  request: SelectMergeStacktracesRequest,
+  { header }: QueryWarnings,
+): Uint8Array {
+  const writer = new BinaryWriter().raw(toBinary(RequestSchema, request, { writeUnknownFields: false }));
+  if (header !== undefined) writer.tag(WARNING_FIELD, WireType.LengthDelimited).string(header);
+  return writer.finish();
+}
+
+/** Decodes a stored request, and adds the warnings that were stored with it to `warnings`. */
+function decodeStoredRequest(bytes: Uint8Array, warnings: QueryWarnings): SelectMergeStacktracesRequest {
+  const request = fromBinary(RequestSchema, bytes);
+  const stored = request.$unknown?.find(({ no }) => no === WARNING_FIELD);
+  if (stored) warnings.add(new BinaryReader(stored.data).string());
+  return request;
 }

@@ -11,9 +11,9 @@ import { writtenResponse } from "@hearth/rpc";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { selectMergeStacktraces, treeQuery } from "../queries/trees/select-merge-stacktraces.ts";
+import { selectMergeStacktraces, treeQuery } from "../queries/trees/tree-handlers.ts";
 import type { AsyncQueries } from "./async-queries.ts";
-import { encodeStoredRequest } from "./stored-request.ts";
+import { encodeStoredRequest } from "./run-query.ts";
 
 type Response = MessageInitShape<typeof ResponseSchema>;
 

@@ -24,8 +24,8 @@ import type { ReadPlan } from "../plan/plan-within-budget.ts";
 import { leafDeletions } from "../plan/planned-blocks.ts";
 import { leafTimes } from "../plan/query-scope.ts";
 import { withServiceName } from "../query-errors.ts";
-import type { QueryContext } from "../query-warnings.ts";
-import type { OverlapDeps } from "./fetch-overlaps.ts";
+import type { QueryContext } from "../query-context.ts";
+import type { OverlapDeps } from "./overlaps.ts";
 
 export type Query = NonNullable<MessageInitShape<typeof QuerySchema>["query"]>;
 

@@ -1,9 +1,10 @@
 import { DataLossError } from "@hearth/errors";
+import { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "@hearth/labels";
 import type { Report } from "@hearth/proto/hearth/query/v1";
-import { scaledLimit, RecentMap } from "@hearth/runtime";
+import { type Clock, RecentMap, scaledLimit, TimeSlicer } from "@hearth/runtime";
 
-import type { Matcher } from "../request/selectors.ts";
 import type { PlannedBlock } from "../plan/planned-blocks.ts";
+import type { Matcher } from "../request/selectors.ts";
 
 /*
  * The labels of the matching series in a block depend only on the matchers, the label name, the
@@ -52,7 +53,7 @@ export class LabelCache {
 type BlockLabels = Uint32Array;
 
 /** The cached per-block results for a single label query. */
-export class CachedLabels {
+class CachedLabels {
   readonly #strings: string[] = [];
   readonly #numbers = new Map<string, number>();
   readonly #byBlock = new RecentMap<string, BlockLabels>(BLOCK_LISTS_BYTES);
@@ -151,5 +152,34 @@ function contentOf(report: Report["report"]): { strings: readonly string[]; byBl
 function mismatchedBlocks(): DataLossError {
   return new DataLossError(
     "unexpected report from a query backend: its labels do not match the requested blocks",
+  );
+}
+
+/**
+ * Concatenates lists of label names or values. The merge step removes duplicates later, so we only
+ * remove them here if the result would otherwise exceed the size limit.
+ *
+ * @throws {InvalidArgumentError} if the result exceeds the size limit even without duplicates.
+ */
+export async function joinLabelLists(lists: readonly (readonly string[])[], clock: Clock): Promise<string[]> {
+  if (fitsWithDuplicates(lists)) return lists.flat();
+  const slicer = new TimeSlicer(clock);
+  const distinct = new Set<string>();
+  let size = 0;
+  for (const list of lists) {
+    await slicer.yieldIfDue();
+    for (const text of list) {
+      if (distinct.has(text)) continue;
+      checkLabelListSize((size += labelListEntrySize(text)));
+      distinct.add(text);
+    }
+  }
+  return [...distinct];
+}
+
+function fitsWithDuplicates(lists: readonly (readonly string[])[]): boolean {
+  let size = 0;
+  return lists.every((list) =>
+    list.every((text) => (size += labelListEntrySize(text)) <= MAX_LABEL_LIST_SIZE),
   );
 }

@@ -27,10 +27,8 @@ import {
   type QueryExecutorDeps,
   type QueryExecutorSettings,
 } from "./backend-calls.ts";
-import { fetchOverlaps, type OverlapDeps } from "./fetch-overlaps.ts";
-import { hideOverlaps } from "./hide-overlaps.ts";
-import { joinLabelLists } from "./join-label-lists.ts";
-import { type LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
+import { fetchOverlaps, hideOverlaps, type OverlapDeps } from "./overlaps.ts";
+import { joinLabelLists, type LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
 import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } from "./omitted-blocks.ts";
 
 /** Runs queries over a fixed set of blocks. */

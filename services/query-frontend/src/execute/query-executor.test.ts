@@ -1,4 +1,3 @@
-import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
 import { blockMetaFromWire, packBlockMeta } from "@hearth/block";
 import {
@@ -14,12 +13,14 @@ import { SectionCodec } from "@hearth/proto/hearth/block/v1";
 import { QueryMetadataResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import { AllowedOmissions } from "@hearth/proto/hearth/query/v1";
 import { MIXED_INDEXES } from "@hearth/tenant-store/debug-files";
+import { describe, expect, it } from "@jest/globals";
 
 import { blockMeta, callOf, END_MS, START_MS, type TestFrontend, testFrontend } from "../../test/fakes.ts";
 import { ClientQuery } from "../client-query.ts";
 import { LABEL_SECTIONS, SAMPLE_SECTIONS } from "../plan/planned-blocks.ts";
 import { TIMEOUT_MESSAGE } from "../query-errors.ts";
 import type { Query } from "./backend-calls.ts";
+import { RunningQueries } from "./query-executor.ts";
 
 const scope = {
   tenants: ["acme", "umbrella"],
@@ -392,5 +393,25 @@ describe("QueryExecutor.run", () => {
     );
     expect(body).toContain(`{tenant="<several>",kind="metastore"} ${packedBlocks.length}`);
     expect(body).toContain("pyroscope_query_frontend_estimation_accuracy_ratio_sum 1");
+  });
+});
+
+describe("RunningQueries", () => {
+  it("rejects queries of a tenant above the limit, and accepts those of others", async () => {
+    const running = new RunningQueries(2);
+    const { promise, resolve } = Promise.withResolvers<string>();
+    const waiting = [["a"], ["a", "b"]].map((tenants) => running.run({ tenants }, () => promise));
+    await expect(running.run({ tenants: ["a"] }, async () => "no")).rejects.toThrow("limit=2");
+    await expect(running.run({ tenants: ["b"] }, async () => "other")).resolves.toBe("other");
+    resolve("done");
+    await expect(Promise.all(waiting)).resolves.toEqual(["done", "done"]);
+    await expect(running.run({ tenants: ["a"] }, async () => "again")).resolves.toBe("again");
+  });
+
+  it("no longer counts a query that has failed", async () => {
+    const running = new RunningQueries(1);
+    const failing = () => running.run({ tenants: ["a"] }, () => Promise.reject(new Error("broken")));
+    await expect(failing()).rejects.toThrow("broken");
+    await expect(failing()).rejects.toThrow("broken");
   });
 });

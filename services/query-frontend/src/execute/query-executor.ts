@@ -1,16 +1,16 @@
+import { DeadlineExceededError, ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import type { LabelSet } from "@hearth/proto/hearth/metastore/v1";
 import type { Report } from "@hearth/proto/hearth/query/v1";
-import { KeyedSemaphore, childController, deadline, runningMs } from "@hearth/runtime";
+import { childController, deadline, KeyedSemaphore, ResourcePool, runningMs } from "@hearth/runtime";
 import { fairnessKeyOf } from "@hearth/tenancy";
-import { DeadlineExceededError } from "@hearth/errors";
 
-import type { QueryContext } from "../query-warnings.ts";
-
-import { LabelCache, type LabelQuery } from "./label-cache.ts";
+import type { ClientQuery } from "../client-query.ts";
+import { joinEstimates } from "../estimates.ts";
 import { PartialResults } from "../partial-results.ts";
-import { withServiceName, isMissingObject, queryError, tooSlow } from "../query-errors.ts";
+import type { Layout } from "../plan/lay-out.ts";
 import { type QueryScope, wireRange } from "../plan/query-scope.ts";
-import { RunningQueries } from "./running-queries.ts";
+import { withServiceName, isMissingObject, queryError, tooSlow } from "../query-errors.ts";
+import type { QueryContext } from "../query-context.ts";
 import {
   DebugInfoChanged,
   type Query,
@@ -18,9 +18,8 @@ import {
   type QueryExecutorSettings,
   RollupsUnusable,
 } from "./backend-calls.ts";
-import { joinEstimates } from "../estimates.ts";
+import { LabelCache, type LabelQuery } from "./label-cache.ts";
 import { type PlanReader, QueryAttempt } from "./query-attempt.ts";
-import type { Layout } from "../plan/lay-out.ts";
 
 /** A timeout after this share of our limit counts as ours: a backend may notice it first. */
 const LIMIT_REACHED_SHARE = 0.95;
@@ -201,5 +200,52 @@ export class QueryExecutor {
         isRetry = true;
       }
     }
+  }
+}
+
+interface RunningCall {
+  readonly tenants: readonly string[];
+  readonly clientQuery?: ClientQuery | undefined;
+}
+
+/** Limits the number of queries that each tenant runs concurrently, and knows their progress. */
+export class RunningQueries {
+  readonly #running: ResourcePool;
+  readonly #watched = new Set<RunningCall>();
+
+  constructor(limit: number) {
+    this.#running = new ResourcePool({ maxPerKey: limit });
+  }
+
+  /**
+   * Runs `query` and counts it against each tenant's limit until it finishes.
+   *
+   * @throws {ResourceExhaustedError} if any of the tenants has already reached the limit.
+   */
+  async run<T>({ tenants, clientQuery }: RunningCall, query: () => Promise<T>): Promise<T> {
+    if (!tenants.every((tenant) => this.#running.fits(tenant, 1))) {
+      throw new ResourceExhaustedError(
+        `too many concurrent queries of this tenant: limit=${this.#running.maxPerKey} ` +
+          "(-query-frontend.max-concurrent-queries-per-tenant); retry in a moment",
+        { retryAfterMs: RETRY_AFTER_MS },
+      );
+    }
+    for (const tenant of tenants) this.#running.add(tenant, 1);
+    const call = { tenants, clientQuery };
+    if (clientQuery?.id) this.#watched.add(call);
+    try {
+      return await query();
+    } finally {
+      this.#watched.delete(call);
+      for (const tenant of tenants) this.#running.add(tenant, -1);
+    }
+  }
+
+  /** Returns the JSON form of `hearth.v1.QueryProgress`. */
+  progressOf(tenants: readonly string[], id: string): ClientQuery["progress"] {
+    for (const call of this.#watched)
+      if (call.clientQuery?.id === id && call.tenants.join("|") === tenants.join("|"))
+        return call.clientQuery.progress;
+    return { readCount: 0, finishedCount: 0 };
   }
 }

@@ -3,14 +3,13 @@ import { acceptsOption } from "@hearth/rpc";
 import { callerOf, needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { QueryWarnings, WARNING_HEADER } from "../query-warnings.ts";
+import { QueryWarnings, WARNING_HEADER } from "../query-context.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { changes } from "../queries/findings/findings-handlers.ts";
-import { listLabelValues } from "../queries/labels/label-values-route.ts";
+import { listLabelValues } from "../queries/labels/label-handlers.ts";
 import { pgo } from "../queries/pprof/pgo.ts";
 import { QueryParameters } from "../request/query-parameters.ts";
-import { renderDiff } from "../queries/trees/render-diff.ts";
-import { render, renderDot } from "../queries/trees/render.ts";
+import { render, renderDiff, renderDot } from "../queries/trees/render.ts";
 import { ClientQuery, EXPLANATION_HEADER } from "../client-query.ts";
 
 /**

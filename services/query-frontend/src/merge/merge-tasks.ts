@@ -7,20 +7,18 @@ import {
   type EncodedTrees,
 } from "@hearth/formats/output/flame-graph";
 import { type EncodedResponse, encodeMessage } from "@hearth/formats/output/message";
+import { decodeProfileColumns } from "@hearth/profile";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
-import type { MinTotals } from "@hearth/tree";
+import { decodeTree, type MinTotals, repeatedNameBytes } from "@hearth/tree";
 
+import { encodeLabelSetsResponse, encodeStringsResponse } from "./labels/label-responses.ts";
 import { encodeBinariesResponse } from "./pprof/binaries-response.ts";
-import { encodeGroupTotalsResponse } from "./time-series/group-totals-response.ts";
-import { encodeHeatmapResponse } from "./time-series/heatmap-response.ts";
-import { encodeLabelSetsResponse } from "./labels/label-sets-response.ts";
 import { mergePprof, type PprofInput } from "./pprof/merge-pprof.ts";
+import { encodeGroupTotalsResponse, encodeSeriesResponse } from "./time-series/series-response.ts";
+import { encodeHeatmapResponse } from "./time-series/heatmap-response.ts";
 import { encodeRender, encodeRenderDiff } from "./trees/render-responses.ts";
-import { encodeSeriesResponse } from "./time-series/series-response.ts";
-import { encodeStringsResponse } from "./labels/strings-response.ts";
-import { namesCost, stacksCost } from "./expansion.ts";
 
 /**
  * The final step of a query: it merges the backends' partial results, truncates and encodes. Input
@@ -177,4 +175,40 @@ function drawDot(
   const { bytes, ...remarks } = mergePprof({ ...input, format: "binary" }, limit);
   const graph = profileToDot(fromBinary(ProfileSchema, bytes), maxGraphNodes, limit.check);
   return { bytes: new TextEncoder().encode(graph), ...remarks };
+}
+
+/*
+ * Partial results hold each name and each shared prefix of a stack once, but some responses repeat
+ * them. A few kilobytes can therefore take seconds to merge. These functions estimate that work in
+ * linear time, in the unit of a merge task's cost.
+ */
+
+const NAME_BYTE_COST = 1 / 4;
+const LOCATION_COST = 1 / 4;
+const NODE_COST = 4;
+
+/** Returns the cost of writing the name of every node. */
+function namesCost(trees: readonly Uint8Array[]): number {
+  return NAME_BYTE_COST * trees.reduce((sum, tree) => sum + repeatedNameBytes(decodeTree(tree)), 0);
+}
+
+/**
+ * Returns the cost of visiting every location of every sample, and of a call tree that has a node
+ * for every inlined call.
+ */
+function stacksCost(columns: readonly Uint8Array[]): number {
+  let cost = 0;
+  for (const encoded of columns) {
+    const { symbols, samples } = decodeProfileColumns(encoded);
+    const { parent, location } = symbols.stacktraces;
+    const { firstLine } = symbols.locations;
+    const depth = new Uint32Array(parent.length);
+    for (let stack = 1; stack < parent.length; stack++) {
+      depth[stack] = depth[parent[stack]!]! + 1;
+      const lineCount = firstLine[location[stack]! + 1]! - firstLine[location[stack]!]!;
+      cost += NODE_COST * Math.max(0, lineCount - 1);
+    }
+    for (let i = 0; i < samples.count; i++) cost += LOCATION_COST * depth[samples.stacktrace[i]!]!;
+  }
+  return cost;
 }

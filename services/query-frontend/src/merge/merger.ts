@@ -12,20 +12,28 @@ import {
 } from "@hearth/runtime";
 import { fairnessKeyOf } from "@hearth/tenancy";
 import type { Round, RoundResult } from "@hearth/tree";
-import { type InputOf, type MemoryPool, type TaskThreads, Threads, WorkerPool } from "@hearth/worker-pool";
+import {
+  type InputOf,
+  type MemoryNeed,
+  type MemoryPool,
+  type PoolTask,
+  type TaskThreads,
+  Threads,
+  WorkerPool,
+} from "@hearth/worker-pool";
 
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { PartialResults } from "../partial-results.ts";
 import { queryError } from "../query-errors.ts";
-import { OVERFLOW_WARNING, type QueryContext } from "../query-warnings.ts";
+import { OVERFLOW_WARNING, type QueryContext } from "../query-context.ts";
 import { analysisBuffers, type AnalysisTask, functionBuffers } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
 import type { MeasureTask, ScanTask, SidesTask, DetectionTask } from "./findings/findings-task.ts";
 import type { largestFunctions, Overview, overviewOf } from "./functions/function-data.ts";
-import type { EncodedLabelSets } from "./labels/label-sets-response.ts";
-import { mergeNeed } from "./merge-need.ts";
+import type { EncodedLabelSets } from "./labels/label-responses.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
+import type * as mergeTasks from "./merge-worker.ts";
 import type { Overlap } from "./overlaps/find-overlaps.ts";
 import type { PeakTask } from "./usage/locate-peak.ts";
 
@@ -318,4 +326,29 @@ export class Merger implements AsyncDisposable {
 function ownBuffers(buffers: readonly Uint8Array[]): ArrayBuffer[] {
   const own = buffers.filter((bytes) => bytes.length * 2 > bytes.buffer.byteLength);
   return [...new Set(own.map(({ buffer }) => buffer as ArrayBuffer))];
+}
+
+type Task = PoolTask<typeof mergeTasks> | PoolTask<typeof analysisTasks>;
+
+/** The memory for the objects of a result, per byte of input. The node limit caps it. */
+const RESULT_OBJECTS = { perByte: 24, perFlatByte: 8, maxBytes: 24 * 2 ** 20 };
+
+/** Predicts the memory of a merge or an analysis from the size of its partial results. */
+function mergeNeed(task: Task, inputBytes: number): MemoryNeed {
+  const objectBytesPerByte = isFlat(task) ? RESULT_OBJECTS.perFlatByte : RESULT_OBJECTS.perByte;
+  const bytes =
+    memoryPerByte(task) * inputBytes + Math.min(objectBytesPerByte * inputBytes, RESULT_OBJECTS.maxBytes);
+  return { kind: "merge", bytes };
+}
+
+/** Tasks that only add up columns take less than those that build further trees from them. */
+function memoryPerByte({ name, input }: Task): number {
+  if (name === "analyze") return input.task.type === "comparison" ? 5 : 15;
+  if (name === "merge" && (input.name === "flameGraph" || input.name === "strings")) return 5;
+  return ["round", "detect", "check", "scan"].includes(name) ? 5 : 12;
+}
+
+/** The results of these tasks are mostly arrays of numbers. */
+function isFlat({ name, input }: Task): boolean {
+  return name === "merge" ? input.name === "flameGraph" : name === "detect";
 }

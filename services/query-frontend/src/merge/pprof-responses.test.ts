@@ -10,8 +10,8 @@ import { binaryOptions, jsonOptions } from "@hearth/rpc";
 import { beforeEach, describe, expect, it } from "@jest/globals";
 
 import type { QueryCall } from "../query-frontend.ts";
-import { selectMergeProfile } from "../queries/pprof/select-merge-profile.ts";
-import { selectMergeStacktraces } from "../queries/trees/select-merge-stacktraces.ts";
+import { selectMergeProfile } from "../queries/pprof/pprof-query.ts";
+import { selectMergeStacktraces } from "../queries/trees/tree-handlers.ts";
 import { encodedColumns } from "../../test/responses.ts";
 import { callOf, END_MS, START_MS, type TestFrontend, testFrontend } from "../../test/fakes.ts";
 

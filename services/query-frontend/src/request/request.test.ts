@@ -8,12 +8,10 @@ import { StackTraceSelectorSchema } from "@hearth/proto/types/v1";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { END_MS, noLimits, NOW_MS, START_MS } from "../../test/fakes.ts";
-import { durationText } from "./duration-text.ts";
-import { checkPointCount, queriedStepMs } from "./query-step.ts";
+import { checkPointCount, durationText, queriedRange, queriedStepMs } from "./time-range.ts";
 import { sampleSelector } from "./sample-selector.ts";
 import { labelMatchers, profileSelection, profileSelectionOfQuery } from "./selectors.ts";
-import { QueryWarnings } from "../query-warnings.ts";
-import { queriedRange } from "./time-range.ts";
+import { QueryWarnings } from "../query-context.ts";
 
 describe("queriedRange", () => {
   const range = { start: BigInt(START_MS), end: BigInt(END_MS) };

@@ -2,8 +2,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { SampleFilter } from "@hearth/proto/hearth/v1";
 
-import { checkCount } from "./frame-filter.ts";
-import { profileId, spanId, traceId } from "./sample-selector.ts";
+import { checkCount, profileId, spanId, traceId } from "./sample-selector.ts";
 import type { Matcher } from "./selectors.ts";
 
 type Id = Uint8Array<ArrayBuffer>;

@@ -1,8 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import type { QueryLimits } from "@hearth/limits";
 
-import type { QueryWarnings } from "../query-warnings.ts";
-import { durationText } from "./duration-text.ts";
+import type { QueryWarnings } from "../query-context.ts";
 
 /**
  * A time range in Unix milliseconds. Both ends are inclusive. A profile's time counts as its whole
@@ -85,4 +84,67 @@ function millisOf(time: bigint): number {
 /** Returns the hour before `nowMs`, which is the default for a request without a time range. */
 export function lastHour(nowMs: number): RequestedTimes {
   return { start: BigInt(nowMs - 3_600_000), end: BigInt(nowMs) };
+}
+
+/**
+ * Converts a step in seconds, which may be fractional, to whole milliseconds.
+ *
+ * @throws {InvalidArgumentError} if the step is not a number, is less than a millisecond or is too
+ *   large.
+ */
+export function queriedStepMs(stepSeconds: number): number {
+  // Truncate to whole nanoseconds first and then to milliseconds, so that we round exactly as
+  // Pyroscope does.
+  const stepMs = Math.floor(Math.trunc(stepSeconds * 1e9) / 1e6);
+  if (stepMs > Number.MAX_SAFE_INTEGER && Number.isFinite(stepSeconds)) {
+    throw new InvalidArgumentError(
+      `step is too large: got ${stepSeconds} seconds; use at most the length of the time range`,
+    );
+  }
+  if (!Number.isSafeInteger(stepMs) || stepMs < 1) {
+    throw new InvalidArgumentError(`step must be >= 1ms: got ${stepSeconds} seconds`);
+  }
+  return stepMs;
+}
+
+/**
+ * Shortens the range to a whole number of steps. A partial final step would contain less data than
+ * the others and show up as a sudden drop in the graph.
+ */
+export function wholeSteps({ startMs, endMs }: QueryRange, stepMs: number): QueryRange {
+  return { startMs, endMs: endMs - ((endMs - startMs) % stepMs) };
+}
+
+/**
+ * Checks that a time series with this range and step has at most `maxPoints` points.
+ *
+ * @throws {InvalidArgumentError} if there would be too many points.
+ */
+export function checkPointCount(range: QueryRange, stepMs: number, maxPoints: number): void {
+  const points = Math.floor((range.endMs - range.startMs) / stepMs) + 1;
+  if (points <= maxPoints) return;
+  throw new InvalidArgumentError(
+    `the step is too small for the time range: a step of ${durationText(stepMs)} gives ${points} points, and the limit is ` +
+      `${maxPoints} (-query-frontend.max-points-per-series). Use a larger step or a shorter range`,
+  );
+}
+
+const UNITS: readonly (readonly [unit: string, sizeMs: number])[] = [
+  ["d", 86_400_000],
+  ["h", 3_600_000],
+  ["m", 60_000],
+  ["s", 1000],
+  ["ms", 1],
+];
+
+/** Formats a duration as in settings, such as `7d`, `1d12h` or `1m30s`. */
+export function durationText(durationMs: number): string {
+  let rest = durationMs;
+  let text = "";
+  for (const [unit, sizeMs] of UNITS) {
+    const count = Math.floor(rest / sizeMs);
+    if (count > 0) text += `${count}${unit}`;
+    rest %= sizeMs;
+  }
+  return text === "" ? "0s" : text;
 }

@@ -5,7 +5,7 @@ import { encodedTree } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
 import { encodedColumns } from "../responses.ts";
-import { QueryWarnings } from "../../src/query-warnings.ts";
+import { QueryWarnings } from "../../src/query-context.ts";
 import { PartialResults } from "../../src/partial-results.ts";
 import { queryFrontendMetrics } from "../../src/metrics.ts";
 import { type MergeCall, Merger } from "../../src/merge/merger.ts";

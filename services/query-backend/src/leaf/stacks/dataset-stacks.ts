@@ -3,8 +3,7 @@ import type { Symbols } from "@hearth/symbols";
 import { CallTable, NO_ID, type CallTree } from "../call-table.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { Needs, IndexedStacks, Selection } from "../selection.ts";
-import { SharedSymbols } from "./shared-symbols.ts";
-import type { LeafTables } from "./shared-tables.ts";
+import { type LeafTables, SharedSymbols } from "./shared-tables.ts";
 
 /** A dataset with more samples has several pages, so it is not read ahead. */
 const SMALL_SAMPLES = 2 ** 18;

@@ -7,9 +7,14 @@ import { prorateRows } from "../select/prorate.ts";
 import type { DatasetResults, CacheLookup } from "./dataset-results.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { DatasetStacks } from "../stacks/dataset-stacks.ts";
-import { deletedSpansOf, visibleRows, visibleSeries } from "../select/deleted-series.ts";
+import {
+  deletedSpansOf,
+  rowsServedBy,
+  selectRows,
+  visibleRows,
+  visibleSeries,
+} from "../select/select-rows.ts";
 import type { LeafRequest } from "../leaf-request.ts";
-import { selectRows, rowsServedBy } from "../select/select-rows.ts";
 import { type Needs, readsSamples, type Selection } from "../selection.ts";
 import { SubsampleChoice, type Sampling } from "../subsample-choice.ts";
 import { minuteOf, type SumSelector, UnsuitableRollup } from "../select/select-sums.ts";

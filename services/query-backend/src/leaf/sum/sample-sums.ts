@@ -1,7 +1,6 @@
 import { type ExactColumn, grown } from "@hearth/columns";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
-import type { SampleFilter } from "../select/sample-filter.ts";
-import type { SamplePredicate } from "../select/select-samples.ts";
+import type { SampleFilter, SamplePredicate } from "../select/sample-filter.ts";
 import type { IndexedStacks, Selection } from "../selection.ts";
 
 /**

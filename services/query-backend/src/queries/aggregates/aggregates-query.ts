@@ -16,9 +16,8 @@ import { ProratedInterval, prorateSamples } from "../../leaf/select/prorate.ts";
 import { GroupSums, type StackPage, stackPageOf } from "../../leaf/sum/group-sums.ts";
 import { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import type { Needs, Selection } from "../../leaf/selection.ts";
-import type { SharedSymbols } from "../../leaf/stacks/shared-symbols.ts";
+import type { LeafTables, SharedSymbols } from "../../leaf/stacks/shared-tables.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
-import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
 /**
  * Sums samples by aggregate and stack trace. An aggregate holds the profiles with the same grouping

@@ -3,10 +3,9 @@ import { PROFILE_TYPE_LABEL } from "@hearth/block";
 import { type Labels, labelsOf } from "@hearth/labels";
 import { ProfileCounter } from "@hearth/profile";
 import { type ProfilesQuery, type ProfilesReport, ProfilesReportSchema } from "@hearth/proto/hearth/query/v1";
-import { commonLabels, type ObservedDataset, rowValue } from "../time-series/observations.ts";
+import { commonLabels, type ObservedDataset, rowReader, rowValue } from "../time-series/observations.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
-import { rowReader } from "../time-series/row-reader.ts";
 
 export function profilesAccumulator(
   { selector, maxProfiles }: ProfilesQuery,

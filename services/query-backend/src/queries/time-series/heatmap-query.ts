@@ -2,9 +2,8 @@ import { ResourceExhaustedError } from "@hearth/errors";
 import type { HeatmapQuery } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 import { Observations } from "./observations.ts";
-import { stepsOf, timeBucket } from "./points.ts";
+import { encodeTimeSeries, stepsOf, type StreamedSeries, timeBucket } from "./points.ts";
 import type { Accumulator, LeafReport } from "../../leaf/sum/accumulator.ts";
-import { encodeTimeSeries, type StreamedSeries } from "./encode-time-series.ts";
 
 export function heatmapAccumulator(query: HeatmapQuery): Accumulator {
   const observations = new Observations(query.spans ? "span" : "profile", query.groupBy);

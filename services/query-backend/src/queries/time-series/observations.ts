@@ -10,10 +10,13 @@ import { ResourceExhaustedError } from "@hearth/errors";
 import type { Labels, SeriesIndex } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import type { Intervals, RowColumns, SampleColumns } from "@hearth/profile";
-import { type Exemplar, ExemplarSchema } from "@hearth/proto/hearth/query/v1";
+import { type Exemplar, ExemplarSchema, type SampleSelector } from "@hearth/proto/hearth/query/v1";
 import { scaledLimit } from "@hearth/runtime";
 import { finish, mix, SlotTable } from "@hearth/symbols";
-import type { SamplePredicate } from "../../leaf/select/select-samples.ts";
+
+import { SampleFilter, type SamplePredicate } from "../../leaf/select/sample-filter.ts";
+import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
+import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 
 /** The maximum number of observations per leaf. An observation takes about 70 bytes. */
 const MAX_OBSERVATIONS = scaledLimit(2 ** 21);
@@ -226,4 +229,25 @@ export function rowValue({ rows, samples, includes }: ObservedDataset, row: numb
 
 export function valueAt({ low, high }: ExactColumn, index: number): number {
   return low[index]! + (high ? high[index]! * WORD : 0);
+}
+
+/** Hands the rows of each dataset to `target`, along with a test for the selected samples. */
+export function rowReader(
+  target: { add(dataset: ObservedDataset, selected: Uint32Array): void },
+  selector: SampleSelector | undefined,
+  tables: SharedTables,
+): Omit<Accumulator, "report"> {
+  const filter = new SampleFilter(selector, tables);
+  return {
+    needs: { ...filter.needs, rows: true },
+    add(selection) {
+      const { index, rows, samples, resolutionMs, isRollup, intervals } = selection;
+      if (rows)
+        target.add(
+          { index, rows, samples, resolutionMs, isRollup, intervals, includes: filter.samples(selection) },
+          filter.rows(selection),
+        );
+      return 0;
+    },
+  };
 }

@@ -3,9 +3,8 @@ import { ProfileCounter } from "@hearth/profile";
 import type { TimeSeriesQuery, Proration } from "@hearth/proto/hearth/query/v1";
 import { PairInterner } from "@hearth/symbols";
 import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
-import { Points } from "./points.ts";
+import { Points, type StreamedSeries } from "./points.ts";
 import { Spreader } from "./spreader.ts";
-import type { StreamedSeries } from "./encode-time-series.ts";
 
 /**
  * Builds time series by grouping rows by the query's `groupBy` labels and summing their values in

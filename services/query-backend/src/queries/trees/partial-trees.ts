@@ -1,13 +1,12 @@
 import { type ExactColumn, ExactSums } from "@hearth/columns";
 import { type Symbols, withAncestors } from "@hearth/symbols";
 import { GrowableSums } from "@hearth/tree";
-import { CallTable, type CallTree, NO_ID } from "../../leaf/call-table.ts";
+import { CallTable, type CallTree, NO_ID, Subtrees } from "../../leaf/call-table.ts";
 import { prorateSamples } from "../../leaf/select/prorate.ts";
 import type { Reducer } from "../../leaf/sum/dataset-results.ts";
 import type { SampleFilter } from "../../leaf/select/sample-filter.ts";
 import { SampleSums, type NonZeroSums } from "../../leaf/sum/sample-sums.ts";
 import type { Selection } from "../../leaf/selection.ts";
-import { Subtrees } from "../../leaf/stacks/subtrees.ts";
 
 /** A call tree with the sums of the selected samples in one or more of a leaf's datasets. */
 export interface PartialTree extends CallTree {

@@ -10,7 +10,7 @@ import { LabelSetTable } from "@hearth/labels/sets";
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
 import type { UsageQuery } from "@hearth/proto/hearth/query/v1";
 import type { ProratedInterval } from "../../leaf/select/prorate.ts";
-import { checkGroupCount, mainLabels, MAX_SUBGROUPS } from "../time-series/group-series.ts";
+import { checkGroupCount, mainLabels, MAX_SUBGROUPS } from "./usage-groups.ts";
 import { type ObservedDataset, valueAt } from "../time-series/observations.ts";
 
 interface Group extends Tally {

@@ -16,13 +16,11 @@ import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
 import type { UsageQuery, UsageReportSchema, Proration } from "@hearth/proto/hearth/query/v1";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { ProratedInterval } from "../../leaf/select/prorate.ts";
-import { groupSeries, checkGroupCount } from "../time-series/group-series.ts";
-import { type ObservedDataset, rowValue } from "../time-series/observations.ts";
+import { checkGroupCount, groupSeries, InstanceGroups } from "./usage-groups.ts";
+import { type ObservedDataset, rowReader, rowValue } from "../time-series/observations.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
-import { rowReader } from "../time-series/row-reader.ts";
 import { runsAccumulator } from "./runs-query.ts";
-import { InstanceGroups } from "./instance-groups.ts";
 import { MinuteUsage } from "./minute-usage.ts";
 import { encodeUsage } from "./encode-usage.ts";
 

@@ -26,7 +26,7 @@ import { decodeAggregates } from "../aggregates/decode-aggregates.ts";
 import { decodeComparison } from "../aggregates/decode-comparison.ts";
 import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
 import type { MeasureTask, DetectionTask, ScanTask, SidesTask } from "./findings-task.ts";
-import type { EncodedLabelSets } from "../labels/label-sets-response.ts";
+import type { EncodedLabelSets } from "../labels/label-responses.ts";
 import { reportedLabelSets } from "../labels/label-sets.ts";
 
 /** Limits the message to the main thread. No call has the time to run more checks than this. */

@@ -1,11 +1,12 @@
 import { create, type JsonValue, toBinary, toJson } from "@bufbuild/protobuf";
 import { LARGEST } from "@hearth/columns";
 import { WireWriter } from "@hearth/columns/protobuf";
-import { type EncodedResponse, encodeJsonList } from "@hearth/formats/output/message";
+import { type EncodedResponse, encodeJsonList, encodeMessage } from "@hearth/formats/output/message";
 import { writeLabels } from "@hearth/labels/sets";
+import { GetGroupTotalsResponseSchema, GroupTotalSchema } from "@hearth/proto/hearth/v1";
 import { SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { type Exemplar, ExemplarSchema, PointSchema, SeriesSchema } from "@hearth/proto/types/v1";
-import type { ResponseLimit, Encoding } from "@hearth/runtime";
+import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
 import {
   type MergedExemplar,
@@ -87,4 +88,44 @@ export function wireExemplar(exemplar: MergedExemplar): Exemplar {
 export function uuid(bytes: Uint8Array): string {
   const hex = Buffer.from(bytes).toString("hex");
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join("-");
+}
+
+/** The response is kept small, because the ruler decodes it on the main thread. */
+const MAX_RESPONSE_BYTES = 512 * 1024;
+/** Each group and each label value counts this much on top of its text. */
+const ENTRY_BYTES = 16;
+
+export interface GroupTotalsInput {
+  /** Every series in these reports has a single point. */
+  readonly reports: EncodedTimeSeries;
+  readonly step: Pick<TimeSeriesOptions, "originMs" | "stepMs" | "aggregation">;
+  readonly groupBy: readonly string[];
+  /** The maximum number of groups, or 0 for no limit. */
+  readonly maxGroups: number;
+  readonly isProvisional: boolean;
+  readonly format: Encoding;
+}
+
+/** Merges time series into an encoded `hearth.v1.GetGroupTotalsResponse`. */
+export function encodeGroupTotalsResponse(
+  { reports, step, groupBy, maxGroups, isProvisional, format }: GroupTotalsInput,
+  limit: ResponseLimit,
+): EncodedResponse {
+  const maxCount = maxGroups || MAX_RESPONSE_BYTES / ENTRY_BYTES;
+  const options = { ...step, limit: maxCount + 1, groupBy };
+  const { series, isClamped } = mergeTimeSeries(reports, options, limit);
+  const response = create(GetGroupTotalsResponseSchema, { isProvisional });
+  let sizeBytes = 0;
+  for (const { labels, values: totals } of series) {
+    const values = new Map(labels.map(({ name, value }) => [name, value]));
+    const labelValues = groupBy.map((name) => values.get(name) ?? "");
+    sizeBytes += labelValues.reduce(
+      (sum, value) => sum + ENTRY_BYTES + Buffer.byteLength(value),
+      ENTRY_BYTES,
+    );
+    response.isTruncated = response.groups.length === maxCount || sizeBytes > MAX_RESPONSE_BYTES;
+    if (response.isTruncated) break;
+    response.groups.push(create(GroupTotalSchema, { labelValues, total: totals[0] ?? 0 }));
+  }
+  return { bytes: encodeMessage(GetGroupTotalsResponseSchema, response, format, limit), isClamped };
 }

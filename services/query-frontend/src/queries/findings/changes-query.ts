@@ -9,10 +9,10 @@ import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { Encoding } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
-import { fetchOverlaps } from "../../execute/fetch-overlaps.ts";
+import { fetchOverlaps } from "../../execute/overlaps.ts";
 import { LABEL_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { QueryRange } from "../../request/time-range.ts";
-import { SourcePreference } from "../../source-preference.ts";
+import { SourcePreference } from "../../query-context.ts";
 import { fetchSeries } from "../labels/label-queries.ts";
 import { fetchUsage, gridOver, halfOpenRange, type UsageQuery } from "../usage/usage-query.ts";
 import type { DetectionTask } from "../../merge/findings/findings-task.ts";

@@ -24,9 +24,8 @@ import { fetchAggregates, fetchAggregateUsage, sampleOf } from "../aggregates/ag
 import { fetchLabelValues } from "../labels/label-queries.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
-import { QueryWarnings } from "../../query-warnings.ts";
+import { QueryWarnings, SourcePreference } from "../../query-context.ts";
 import { labelMatchers, PROFILE_TYPE_LABEL, profileSelection } from "../../request/selectors.ts";
-import { SourcePreference } from "../../source-preference.ts";
 
 const SCAN_STEP_MS = 5 * 60_000;
 

@@ -7,7 +7,7 @@ import { HOUR_MS } from "@hearth/runtime/time-units";
 import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { checkPointCount } from "../../request/query-step.ts";
+import { checkPointCount, type QueryRange } from "../../request/time-range.ts";
 import {
   type FilteredSelection,
   filteredSelection,
@@ -15,7 +15,6 @@ import {
   profilesOf,
 } from "../../request/sample-filter.ts";
 import { HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
-import type { QueryRange } from "../../request/time-range.ts";
 import { fetchRateDuration, fetchTotalUsage, withProration, prorationOf } from "../usage/proration.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";

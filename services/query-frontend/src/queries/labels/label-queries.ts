@@ -4,7 +4,7 @@ import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { type Clock, type Encoding, TimeSlicer } from "@hearth/runtime";
 import { fairnessKeyOf } from "@hearth/tenancy";
 
-import type { EncodedLabelSets } from "../../merge/labels/label-sets-response.ts";
+import type { EncodedLabelSets } from "../../merge/labels/label-responses.ts";
 import { LABEL_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";

@@ -8,7 +8,7 @@ import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { labelMatchers, profileSelection } from "../../request/selectors.ts";
 import { queriedRange } from "../../request/time-range.ts";
 import type { QueryParameters } from "../../request/query-parameters.ts";
-import { SourcePreference } from "../../source-preference.ts";
+import { SourcePreference } from "../../query-context.ts";
 
 const GO_CPU_TYPE = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 /** A day has the quiet hours as well as the busy ones. */

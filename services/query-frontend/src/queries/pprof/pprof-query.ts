@@ -1,16 +1,21 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
+import { allowedProfileMaxNodes } from "@hearth/limits";
+import { ProfileSchema } from "@hearth/proto/google/v1";
 import { type PprofQuerySchema, type SampleSelectorSchema, TreeView } from "@hearth/proto/hearth/query/v1";
+import type { SelectMergeProfileRequest } from "@hearth/proto/querier/v1";
 import type { GoPGO } from "@hearth/proto/types/v1";
+import { writtenResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
 import type { MergeCall } from "../../merge/merger.ts";
-import { readTrees, roundNodesOf, type TreeSelection } from "../rounds/tree-reader.ts";
 import type { PprofHeader, PprofInput } from "../../merge/pprof/merge-pprof.ts";
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import type { Matcher, ProfileType } from "../../request/selectors.ts";
-import type { QueryRange } from "../../request/time-range.ts";
 import { selectsIds } from "../../plan/query-scope.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { sampleSelector } from "../../request/sample-selector.ts";
+import { type Matcher, profileSelection, type ProfileType } from "../../request/selectors.ts";
+import { queriedRange, type QueryRange } from "../../request/time-range.ts";
+import { readTrees, roundNodesOf, type TreeSelection } from "../rounds/tree-reader.ts";
 
 export interface PprofQuery {
   readonly range: QueryRange;
@@ -127,3 +132,65 @@ const PERIODS: ReadonlyMap<string, bigint> = new Map([
   ["process_cpu", 1_000_000_000n],
   ["memory", 524_288n],
 ]);
+
+/**
+ * Merges all matching profiles into one pprof profile. The response has no wrapper message, so
+ * clients can save the body directly as a pprof file.
+ */
+export async function selectMergeProfile(
+  frontend: QueryFrontend,
+  request: SelectMergeProfileRequest,
+  call: QueryCall,
+): Promise<MessageInitShape<typeof ProfileSchema>> {
+  const limits = frontend.limitsFor(call.tenants);
+  const range = queriedRange(request, limits, frontend.clock.nowMs(), call.warnings);
+  if (!range) return {};
+  const query = {
+    range,
+    ...profileSelection(request.profileTypeID, request.labelSelector),
+    maxNodes: allowedProfileMaxNodes(request.maxNodes, limits),
+    selector: sampleSelector(request),
+    goPgo: request.stackTraceSelector?.goPgo,
+  };
+  return writtenResponse(ProfileSchema, call, (format) => fetchPprof(frontend, query, format, call));
+}
+
+/** The number of graph nodes to draw if the request does not specify a limit. */
+const DEFAULT_NODES = 100;
+
+/**
+ * The maximum number of nodes that a client may request. Larger graphs are unreadable, and they are
+ * slow to build because removing redundant edges takes quadratic time.
+ */
+const MAX_NODES = 1000;
+
+/**
+ * The lowest node limit that we apply to the merged profile. We usually keep more nodes in the
+ * profile than the graph will show, so that there are enough candidates when we choose which nodes
+ * to draw.
+ */
+const MIN_SOURCE_NODES = 512;
+
+/**
+ * Merges all matching profiles and renders them as a Graphviz graph. Returns an empty string if
+ * there are no samples.
+ *
+ * @param query - the query to run. If its `maxNodes` is less than 1, {@link DEFAULT_NODES} is used.
+ */
+export async function fetchDot(
+  frontend: QueryFrontend,
+  query: Omit<PprofQuery, "goPgo">,
+  call: QueryCall,
+): Promise<string> {
+  const maxNodes = query.maxNodes > 0 ? query.maxNodes : DEFAULT_NODES;
+  if (maxNodes > MAX_NODES) {
+    throw new InvalidArgumentError(
+      `too many nodes for the format dot: limit=${MAX_NODES} max_nodes=${maxNodes}; ` +
+        "request fewer nodes, or a flame graph",
+    );
+  }
+  const source = { ...query, goPgo: undefined, maxNodes: Math.max(MIN_SOURCE_NODES, query.maxNodes) };
+  const parts = await fetchColumns(frontend, source, call);
+  const graph = await frontend.merger.run("dot", { ...parts, maxGraphNodes: maxNodes }, call);
+  return Buffer.from(graph).toString();
+}

@@ -12,7 +12,7 @@ import { writtenResponse } from "@hearth/rpc";
 import { rowBounds } from "../../merge/time-series/heatmap-response.ts";
 import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import { allowedRange, type QueryCall, type QueryFrontend } from "../../query-frontend.ts";
-import { checkPointCount, queriedStepMs } from "../../request/query-step.ts";
+import { checkPointCount, queriedStepMs } from "../../request/time-range.ts";
 import { HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
 import { distinctGroupLabels } from "./time-series-query.ts";
 

@@ -2,18 +2,22 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { formatProfileType } from "@hearth/labels";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { isGauge } from "@hearth/labels/known-types";
+import { type GetGroupTotalsRequest, GetGroupTotalsResponseSchema } from "@hearth/proto/hearth/v1";
 import { type SelectSeriesRequest, SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { writtenResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
-import { fetchTimeSeries, type TimeSeriesQuery } from "./time-series-query.ts";
+import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
+import { selectsIds } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { frameFilter } from "../../request/frame-filter.ts";
-import { queriedStepMs, wholeSteps } from "../../request/query-step.ts";
-import { callSite } from "../../request/sample-selector.ts";
-import { profileSelection } from "../../request/selectors.ts";
-import { queriedRange } from "../../request/time-range.ts";
+import { callSite, frameFilter } from "../../request/sample-selector.ts";
+import { queriedRange, queriedStepMs, wholeSteps } from "../../request/time-range.ts";
+import { filteredSelection } from "../../request/sample-filter.ts";
+import { HAS_STACK_TRACES, labelMatchers, profileSelection } from "../../request/selectors.ts";
+import { prorationOf } from "../usage/proration.ts";
+import { halfOpenRange } from "../usage/usage-query.ts";
+import { distinctGroupLabels, fetchTimeSeries, type TimeSeriesQuery } from "./time-series-query.ts";
 
 /**
  * Returns time series in which each point stands for one step. To get a rate per second, the client
@@ -69,4 +73,58 @@ function defaultMethod(
 function exemplarKind(type: ExemplarType): TimeSeriesQuery["exemplars"] {
   if (type === ExemplarType.INDIVIDUAL) return "profile";
   return type === ExemplarType.SPAN && "span";
+}
+
+/** Returns what the chart of each group would show if the range were a single step. */
+export async function getGroupTotals(
+  frontend: QueryFrontend,
+  request: GetGroupTotalsRequest,
+  call: QueryCall,
+): Promise<MessageInitShape<typeof GetGroupTotalsResponseSchema>> {
+  const { matchers, selector } = filteredSelection(
+    [
+      ...labelMatchers(request.labelSelectors, "parsing label selector"),
+      ...profileSelection(request.profileTypeId, "{}").matchers,
+    ],
+    request.filter,
+  );
+  const groupBy = distinctGroupLabels(request.groupBy);
+  const range = halfOpenRange(frontend, request, call);
+  if (!range) return {};
+  // Sampling at ingestion strips some profiles of their stack traces, and keeps their totals.
+  const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
+  // Except in a lookup by ID, a profile counts by the share of its duration within the range.
+  const proration = selectsIds(selector) ? undefined : prorationOf(range);
+  const aggregation = proration && isGauge(request.profileTypeId) ? "allInstances" : "sum";
+  const step = { originMs: range.endMs, stepMs: range.endMs + 1 - range.startMs, aggregation } as const;
+  const reports = await frontend.executor.run(
+    {
+      tenants: call.tenants,
+      range,
+      proration,
+      matchers: includeStrippedProfiles ? matchers : [...matchers, HAS_STACK_TRACES],
+      sections: selector ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,
+    },
+    {
+      case: "timeSeries",
+      value: {
+        originMs: BigInt(step.originMs),
+        stepMs: BigInt(step.stepMs),
+        groupBy,
+        sumsOnly: true,
+        ...(selector && { selector }),
+      },
+    },
+    call,
+  );
+  const parts = {
+    reports: reports.flatMap(({ report }) => (report.case === "timeSeries" ? [report.value] : [])),
+    step,
+    groupBy: request.groupBy,
+    maxGroups: request.maxGroups,
+    isProvisional: call.warnings.lacksNewestProfiles,
+  };
+  return writtenResponse(GetGroupTotalsResponseSchema, call, (format) =>
+    frontend.merger.run("groupTotals", { ...parts, format }, call),
+  );
 }

@@ -8,9 +8,8 @@ import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks
 import type { TimeSeriesInput } from "../../merge/time-series/series-response.ts";
 import type { Aggregation } from "../../merge/time-series/time-series.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { checkPointCount } from "../../request/query-step.ts";
+import { checkPointCount, type QueryRange } from "../../request/time-range.ts";
 import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
-import type { QueryRange } from "../../request/time-range.ts";
 import { allowSubsamples, type AllowedDownsampling, type Proration } from "../../plan/query-scope.ts";
 
 /** We limit the `group_by` labels, because each has to be looked up in every series. */

@@ -1,16 +1,15 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import { briefQuote, goQuote } from "@hearth/labels";
+import { briefQuote, formatProfileType, goQuote } from "@hearth/labels";
 import { allowedMaxNodes } from "@hearth/limits";
 
-import { fetchDot } from "../pprof/dot-query.ts";
-import { fetchTimeSeries } from "../time-series/time-series-query.ts";
-import { fetchTrees } from "./tree-query.ts";
+import { MAX_GROUPS, timelineGrid } from "../../merge/trees/render-responses.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { checkPointCount } from "../../request/query-step.ts";
-import { profileSelectionOfQuery } from "../../request/selectors.ts";
-import { queriedRange } from "../../request/time-range.ts";
-import { MAX_GROUPS, timelineGrid } from "../../merge/time-series/timeline.ts";
 import type { QueryParameters } from "../../request/query-parameters.ts";
+import { checkPointCount, queriedRange } from "../../request/time-range.ts";
+import { profileSelectionOfQuery } from "../../request/selectors.ts";
+import { fetchDot } from "../pprof/pprof-query.ts";
+import { fetchTimeSeries } from "../time-series/time-series-query.ts";
+import { fetchDiffTrees, fetchTrees } from "./tree-query.ts";
 
 /**
  * The maximum number of groups that each backend reports. We ask for ten times as many groups as we
@@ -83,7 +82,7 @@ export async function renderDot(
  * @returns undefined if the parameter is missing or empty.
  * @throws {InvalidArgumentError} if the value is not an integer.
  */
-export function requestedMaxNodes(parameters: QueryParameters): bigint | undefined {
+function requestedMaxNodes(parameters: QueryParameters): bigint | undefined {
   const name = parameters.get("maxNodes") ? "maxNodes" : "max-nodes";
   const text = parameters.get(name);
   if (text === "") return undefined;
@@ -91,4 +90,33 @@ export function requestedMaxNodes(parameters: QueryParameters): bigint | undefin
   throw new InvalidArgumentError(
     `${goQuote(name)} is not a number of nodes: ${briefQuote(text)}. Use an integer such as 8192, or omit the parameter`,
   );
+}
+
+/** Handles `GET /pyroscope/render-diff`, which returns the diff of two flame graphs as JSON. */
+export async function renderDiff(
+  frontend: QueryFrontend,
+  parameters: QueryParameters,
+  call: QueryCall,
+): Promise<Uint8Array> {
+  const nowMs = frontend.clock.nowMs();
+  const left = profileSelectionOfQuery(parameters.get("leftQuery"), "leftQuery");
+  const right = profileSelectionOfQuery(parameters.get("rightQuery"), "rightQuery");
+  if (formatProfileType(left.profileType) !== formatProfileType(right.profileType)) {
+    throw new InvalidArgumentError(
+      `profile types must match: leftQuery=${briefQuote(formatProfileType(left.profileType))} ` +
+        `rightQuery=${briefQuote(formatProfileType(right.profileType))}`,
+    );
+  }
+  parameters.accept("format", "json");
+  const limits = frontend.limitsFor(call.tenants);
+  const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
+  const rangeOf = (from: string, until: string) =>
+    queriedRange(parameters.times(nowMs, { from, until }), limits, nowMs, call.warnings);
+  const sides = [
+    { range: rangeOf("leftFrom", "leftUntil"), matchers: left.matchers },
+    { range: rangeOf("rightFrom", "rightUntil"), matchers: right.matchers },
+  ] as const;
+  const trees = await fetchDiffTrees(frontend, { sides, maxNodes }, call);
+  const parts = { profileType: left.profileType, ...trees, maxNodes };
+  return frontend.merger.run("renderDiff", parts, call);
 }

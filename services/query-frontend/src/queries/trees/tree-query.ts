@@ -3,7 +3,7 @@ import { Encoding as WireEncoding } from "@hearth/proto/hearth/query/v1";
 import type { Encoding } from "@hearth/runtime";
 import type { MinTotals } from "@hearth/tree";
 
-import { OVERFLOW_WARNING } from "../../query-warnings.ts";
+import { OVERFLOW_WARNING } from "../../query-context.ts";
 import { joinEstimates } from "../../estimates.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";

@@ -13,7 +13,7 @@ import {
 import { kindOfLevel } from "@hearth/block";
 import { MAX_EFFECTIVE_DURATION_MS } from "@hearth/profile/cadence";
 
-import { QueryWarnings } from "../../query-warnings.ts";
+import { QueryWarnings } from "../../query-context.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import { decodeUsage } from "../../merge/usage/decode-usage.ts";
 import { TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";

@@ -1,0 +1,101 @@
+import { DataLossError, UnavailableError } from "@hearth/errors";
+import type { QueryLimits } from "@hearth/limits";
+
+import type { ClientQuery } from "./client-query.ts";
+import type { Overlap } from "./merge/overlaps/find-overlaps.ts";
+
+/** The response header that carries warnings. gRPC calls get them in the trailers too. */
+export const WARNING_HEADER = "x-hearth-warning";
+
+export const OVERFLOW_WARNING = "values were clamped because their sum exceeds 2^63-1";
+
+/** Recently stored profiles are missing, because the metastore could not register them yet. */
+const UNREGISTERED_WARNING =
+  "the newest profiles may be missing: the metastore is still catching up with the bucket, or cannot write (see its /ready); they will appear by themselves";
+
+const FAILURE_NOTE = "(this is an error because of -querier.fail-on-partial-response)";
+
+type PartialResponseLimit = Pick<QueryLimits, "failOnPartialResponse">;
+
+/** Collects the warnings for one call. */
+export class QueryWarnings {
+  /** Whether {@link addUnregistered} has warned, so that the result may still change. */
+  lacksNewestProfiles = false;
+  readonly #texts = new Set<string>();
+
+  /**
+   * Adds a warning. Duplicates are ignored.
+   *
+   * @param text - a single sentence. It must not reveal other tenants' names or data.
+   */
+  add(text: string): void {
+    this.#texts.add(text);
+  }
+
+  /** @throws {UnavailableError} instead of warning, if the limits forbid partial responses. */
+  addUnregistered({ failOnPartialResponse }: PartialResponseLimit): void {
+    if (failOnPartialResponse) throw new UnavailableError(`${UNREGISTERED_WARNING} ${FAILURE_NOTE}`);
+    this.lacksNewestProfiles = true;
+    this.add(UNREGISTERED_WARNING);
+  }
+
+  /** @throws {DataLossError} instead of warning, if the limits forbid partial responses. */
+  addUnreadable(text: string, { failOnPartialResponse }: PartialResponseLimit): void {
+    if (failOnPartialResponse) throw new DataLossError(`${text} ${FAILURE_NOTE}`);
+    this.add(text);
+  }
+
+  /** Warns that parts of the request had no effect, unless `names` is empty. */
+  addIgnored(kind: "unknown fields" | "fields" | "parameters", names: readonly string[]): void {
+    if (names.length > 0) this.add(`these ${kind} of the query were ignored: ${names.join(", ")}`);
+  }
+
+  /**
+   * The value for {@link WARNING_HEADER}, or undefined if there are no warnings. Any character that
+   * is not printable ASCII is replaced with `?`.
+   */
+  get header(): string | undefined {
+    if (this.#texts.size === 0) return undefined;
+    return [...this.#texts].join("; ").replaceAll(/[^\x20-\x7e]/gu, "?");
+  }
+}
+
+/** The state of a request, which is passed through all stages of its query. */
+export interface QueryContext {
+  /** Aborted when the caller disconnects or the request's deadline passes. */
+  readonly signal: AbortSignal;
+  readonly warnings: QueryWarnings;
+  /** If present, it collects which index of a debug file named the frames of each binary. */
+  readonly usedIndexes?: Map<string, string> | undefined;
+  /** If present, eBPF profiles are left out where another source has recorded the same program. */
+  readonly sources?: SourcePreference | undefined;
+  /** Present if a client has sent the query. Without it, results are never estimated. */
+  readonly clientQuery?: ClientQuery | undefined;
+  /** Background work adds its plans here, for the explanation of the call that started it. */
+  readonly plans?: ClientQuery["plans"];
+}
+
+/**
+ * Asks a query to count a program once if both an eBPF profiler and an SDK or the scraper have
+ * recorded it, by leaving out the eBPF profiles. Only selected profiles can replace them, so a
+ * query that selects nothing but eBPF profiles still shows all of them.
+ */
+export class SourcePreference {
+  /** Maps each service whose eBPF profiles were left out to the service that replaced them. */
+  readonly replaced = new Map<string, string>();
+  /**
+   * The service that the caller asked about. Its eBPF profiles are left out only in favor of
+   * profiles with the same service name, because it would otherwise vanish from the result.
+   */
+  readonly askedService: string;
+  /**
+   * With `searchesOnce`, this caches which eBPF profiles of each tenant are duplicates. Later
+   * queries reuse that, so they must not select more than the first query did.
+   */
+  readonly overlaps: Map<string, Overlap[]> | undefined;
+
+  constructor(askedService = "", { searchesOnce = false } = {}) {
+    this.overlaps = searchesOnce ? new Map() : undefined;
+    this.askedService = askedService;
+  }
+}

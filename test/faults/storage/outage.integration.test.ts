@@ -51,7 +51,7 @@ describe("a process that depends on the bucket through other processes", () => {
       const query = { start: 1, end: Date.now(), profileTypeID: TYPE, labelSelector: "{}" };
       const blame = /503: \{"code":"unavailable","message":"object storage failed/u;
       await expect(acme.push("shop", "a", Date.now())).rejects.toThrow(blame);
-      // A query waits half a minute for a bucket that hangs; `watched-reads.test.ts` covers that.
+      // A query waits half a minute for a bucket that hangs; `stall-detector.test.ts` covers that.
       const read = () => acme.call("querier.v1.QuerierService/SelectMergeStacktraces", query);
       await expect(fault === "hang" ? acme.push("shop", "b", Date.now()) : read()).rejects.toThrow(blame);
       const isBlamed = async () =>

@@ -197,7 +197,7 @@ export class DebugInfoStore {
   }
 
   /** Discards an unreadable index and requests a new one, unless it was replaced or deleted. */
-  async giveUpIndex(build: BuildLocation, indexId: string, signal: AbortSignal): Promise<void> {
+  async discardIndex(build: BuildLocation, indexId: string, signal: AbortSignal): Promise<void> {
     const folder = await this.#folder(build, signal);
     const upload = await folder.read(FINISHED);
     if (!upload || (await folder.indexed(upload))?.index?.id !== indexId) return;

@@ -133,7 +133,7 @@ describe("rounds of sketches", () => {
       maxTiedNodes: 20,
     });
     expect(selfByPath(trees[0]!)).toEqual({ "": 0n, ";steady": 12n, ";…": 24_000n });
-    // A report has its own 30 nodes, and at most those of all three reports as pins.
+    // A report has its own 30 nodes, and at most those of all three reports as candidates.
     expect(largestReport).toBeLessThan(150);
   });
 

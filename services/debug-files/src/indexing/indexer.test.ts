@@ -86,7 +86,7 @@ describe("DebugInfoIndexer", () => {
     await wait(10);
     const { index } = (await state()) as { index: { id: string } };
     for (let report = 0; report < 2; report++) {
-      await store.giveUpIndex(shop, index.id, signal);
+      await store.discardIndex(shop, index.id, signal);
       await wait(10);
     }
     expect([tasks.length, (await state()).state]).toEqual([2, "full"]);

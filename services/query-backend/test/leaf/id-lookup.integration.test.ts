@@ -148,7 +148,7 @@ describe("a lookup by ID", () => {
   });
 });
 
-describe("a question about any spans", () => {
+describe("a query for any spans", () => {
   it.each([true, false])("has the same result with the section, if having spans is %s", async (hasSpans) => {
     const block = blockOf({ hasSpans });
     const queries = [HEATMAP, EXEMPLARS, queryOf("timeSeries", { ...SPAN_SERIES, callSite: ["main", "a"] })];

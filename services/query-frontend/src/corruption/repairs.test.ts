@@ -13,36 +13,36 @@ const DAY = BLOCKS.at(-1)!;
 
 function setUp(unreadable: typeof BLOCKS, unreadableIndexes = {}) {
   const clock = new ManualClock();
-  const givenUp: unknown[] = [];
+  const discarded: unknown[] = [];
   const unusableRollups = { ...Object.fromEntries(unreadable.map(({ id }) => [id, true])), coarse: false };
   const response = { unusableRollups, symbolization: { unreadableIndexes } };
   const deps: RepairDeps = {
     backend: { invoke: async () => create(InvokeResponseSchema, response) },
-    giveUpBlock: async (id) => givenUp.push(id),
-    giveUpIndex: async (build, id) => void givenUp.push({ ...build, id }),
+    discardBlock: async (id) => discarded.push(id),
+    discardIndex: async (build, id) => void discarded.push({ ...build, id }),
     clock,
     logger: noopLogger,
   };
   const tasks = new TaskGroup(() => {});
   const backend = withRepairs(deps, tasks);
   const blocks = [...unreadable, { ...DAY, id: "healthy" }, { ...DAY, id: "coarse" }];
-  return { clock, givenUp, query: () => backend.invoke({ blocks }, tasks.signal).then(settled) };
+  return { clock, discarded, query: () => backend.invoke({ blocks }, tasks.signal).then(settled) };
 }
 
-it("gives up unreadable derived data once, and never a block with profiles", async () => {
-  const { givenUp, query } = setUp(BLOCKS, { "acme/ab12": "index" });
+it("discards unreadable derived data once, and never a block with profiles", async () => {
+  const { discarded, query } = setUp(BLOCKS, { "acme/ab12": "index" });
   await Promise.all([query(), query()]);
-  expect(givenUp).toEqual([
+  expect(discarded).toEqual([
     ...BLOCKS.filter(({ level }) => kindOfLevel(level).type === "rollup").map(({ id }) => id),
     { tenant: "acme", buildId: "ab12", id: "index" },
   ]);
 });
 
 it("starts at most 16 repairs in ten minutes", async () => {
-  const { clock, givenUp, query } = setUp(Array.from({ length: 99 }, (_, i) => ({ ...DAY, id: `${i}` })));
+  const { clock, discarded, query } = setUp(Array.from({ length: 99 }, (_, i) => ({ ...DAY, id: `${i}` })));
   await Promise.all([query(), query()]);
-  expect(givenUp).toHaveLength(16);
+  expect(discarded).toHaveLength(16);
   await clock.advance(600_000);
   await query();
-  expect(givenUp).toHaveLength(32);
+  expect(discarded).toHaveLength(32);
 });

@@ -106,7 +106,7 @@ describe("the aggregates query", () => {
   it.each([
     { name: "aggregates", query: { maxAggregates: 1 } },
     { name: "sums", query: { maxSums: 7 } },
-  ])("gives up if there are too many $name", async ({ query }) => {
+  ])("aborts if there are too many $name", async ({ query }) => {
     const report = await reportOf([segment(ROWS, 0)], { stepMs: BigInt(MINUTE_MS), ...query });
     expect(report.columns).toHaveLength(0);
     expect(report.aggregateCount).toBe(query.maxAggregates ? 2 : 4);

@@ -38,7 +38,7 @@ describe.each([
     expect(stacksOf((await run({ shortening })).reports[0]!)).toEqual(want);
   });
 
-  it("gives up if there are too many stacks, and then reads no more large datasets", async () => {
+  it("aborts if there are too many stacks, and then reads no more large datasets", async () => {
     const { reports, usage } = await run({ maxStacks: 5 });
     expect(reports.map(({ report }) => report.value)).toMatchObject([
       { exceededStacks: 5, columns: { length: 0 } },

@@ -126,7 +126,7 @@ function stepsOf({ range, stepMs, aggregation }: TimeSeriesQuery): Proration {
   };
 }
 
-/** Says which downsampled data can answer the query, or returns undefined if none can. */
+/** Says which downsampled data the query may read, or returns undefined if none can. */
 function allowedDownsamplingOf(query: TimeSeriesQuery): AllowedDownsampling | undefined {
   const { range, stepMs, exemplars, callSite, frameFilter, aggregation, spreads } = query;
   if (exemplars) return undefined;

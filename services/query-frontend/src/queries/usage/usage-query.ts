@@ -98,7 +98,7 @@ export function gridOver(
   return { startMs, stepMs: (endMs + 1 - startMs) / stepCount, stepCount };
 }
 
-/** Says which downsampled data can answer the query, or returns undefined if none can. */
+/** Says which downsampled data the query may read, or returns undefined if none can. */
 function allowedDownsamplingOf(
   { selector, byInstance, countsValues, talliedType, proration, grid: given }: UsageQuery,
   { stepMs, stepCount }: TimeGrid,

@@ -13,7 +13,6 @@ export const COMPACTION = "services/metastore/src/compaction";
 export const PLANNING = "services/metastore/src/planning";
 export const LEADER = "services/metastore/src/leader";
 export const DELETIONS = "services/metastore/src/deletions";
-export const ORPHANS = "services/metastore/src/compaction/orphans";
 export const BLOCK_INDEX = "services/metastore/src/block-index";
 
 export const bug = (name: string, file: string, find: string, replace: string): PlantedBug => ({

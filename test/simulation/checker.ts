@@ -2,8 +2,7 @@ import type { Compaction } from "../../services/metastore/src/compaction/compact
 import { checkCompaction } from "../../services/metastore/test/support/compaction-invariants.ts";
 import type { Job, JobClaim } from "../../services/metastore/src/compaction/job-table.ts";
 import type { Deletion } from "../../services/metastore/src/deletions/deletion.ts";
-import type { CommandResult } from "../../services/metastore/src/state/command-result.ts";
-import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
+import type { CommandResult, MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import { versionOf, type BlockObject, type StoredObject } from "./blocks.ts";
 import type { Bucket, BucketObserver } from "./bucket.ts";
@@ -14,10 +13,9 @@ import { isCovered } from "./rows.ts";
 import type { Entry, LogObserver, ReplicatedLog } from "./replicated-log.ts";
 import { PastDayChecker } from "./past-day-checker.ts";
 import type { World } from "./world.ts";
-import type { PollResult, Poll } from "../../services/metastore/src/planning/poll.ts";
+import type { PollResult, Poll, ReportPlan } from "../../services/metastore/src/planning/plan-reports.ts";
 import type { Decision } from "../../services/metastore/src/compaction/decision.ts";
 import type { Now } from "../../services/metastore/src/block-index/now.ts";
-import type { ReportPlan } from "../../services/metastore/src/planning/plan-reports.ts";
 
 /**
  * How many commands are applied between full checks of the index. A full check visits every block,

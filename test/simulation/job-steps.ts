@@ -11,7 +11,7 @@ import {
   type ObjectRemovalJob,
   REMOVED,
 } from "../../services/compaction-worker/src/jobs/job.ts";
-import { problemOfOutputs } from "../../services/compaction-worker/src/run/check-outputs.ts";
+import { problemOfOutputs } from "../../services/compaction-worker/src/run/run-compaction.ts";
 import { versionOf, type BlockObject } from "./blocks.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import { mergeObjects, rollUpObjects, type MergeCode } from "./merge.ts";

@@ -12,14 +12,14 @@ import {
   type Registration,
   type ValidBlock,
 } from "../../services/metastore/src/leader/proposals/block-registry.ts";
-import { isSettled } from "../../services/metastore/src/leader/dead-letters/recover-dead-letters.ts";
+import { isSettled } from "../../services/metastore/src/leader/dead-letters.ts";
 import type { DeletionRequest } from "../../services/metastore/src/deletions/deletion.ts";
 import {
   encodeRegistration,
   encodeRequestDeletion,
   encodeDecisions,
 } from "../../services/metastore/src/state/command-codec.ts";
-import type { BlockRejection } from "../../services/metastore/src/state/command-result.ts";
+import type { BlockRejection, MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { type MatchingBlock, queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
 import { pollResponse } from "../../services/metastore/src/leader/job-broker.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
@@ -29,10 +29,11 @@ import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
 import type { Decision, DecisionsRecorded } from "../../services/metastore/src/compaction/decision.ts";
 import { JobScheduler } from "../../services/metastore/src/planning/job-scheduler.ts";
-import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import type { Now } from "../../services/metastore/src/block-index/now.ts";
-import { type Poll, type PollResult, validatePoll } from "../../services/metastore/src/planning/poll.ts";
 import {
+  type Poll,
+  type PollResult,
+  validatePoll,
   type ReportPlan,
   planReports,
   pollResult,

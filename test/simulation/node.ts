@@ -1,6 +1,6 @@
 import { encodeState, StateDecoder } from "../../services/metastore/src/state/snapshot-codec.ts";
 import { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
-import { LeaderClock } from "../../services/metastore/src/leader/proposals/leader-clock.ts";
+import { LeaderClock } from "../../services/metastore/src/leader/proposals/command-proposer.ts";
 import type { SkewedClock } from "./skewed-clock.ts";
 import type { Machine } from "./steps.ts";
 

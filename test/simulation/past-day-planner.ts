@@ -12,11 +12,14 @@ import type { ReplicatedLog } from "./replicated-log.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { Swarm } from "./swarm.ts";
 import type { World } from "./world.ts";
-import { duePastDayJobs, planPastDayJobs } from "../../services/metastore/src/planning/past-day-jobs.ts";
+import {
+  duePastDayJobs,
+  planPastDayJobs,
+  type PastDayPlan,
+} from "../../services/metastore/src/planning/past-day-jobs.ts";
 import type { Rule } from "../../services/metastore/src/leader/retention/cutoffs.ts";
 import { encodeDecisions } from "../../services/metastore/src/state/command-codec.ts";
 import { planRollups } from "../../services/metastore/src/planning/due-rollups.ts";
-import type { PastDayPlan } from "../../services/metastore/src/compaction/past-day-plan.ts";
 
 /**
  * Simulates the loops in which the leader periodically creates past-day jobs and rollup jobs.

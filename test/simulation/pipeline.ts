@@ -2,7 +2,7 @@ import type { MetastoreState } from "../../services/metastore/src/state/metastor
 import { DEAD_LETTERS_PREFIX } from "@hearth/object-store";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 
-import { classifyOutput, isOld } from "../../services/metastore/src/leader/orphans/classify-orphans.ts";
+import { classifyOutput, isOld } from "../../services/metastore/src/leader/sweep-orphans.ts";
 import { dueRemovals } from "../../services/metastore/src/planning/removals.ts";
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { BlockObject } from "./blocks.ts";

@@ -1,5 +1,5 @@
 import type { SourceEdit } from "../../libs/raft-node/test/simulation/source-edit.ts";
-import { BLOCK_INDEX, bug, COMPACTION, ORPHANS, type PlantedBug, LEADER, PLANNING } from "./bug.ts";
+import { BLOCK_INDEX, bug, COMPACTION, type PlantedBug, LEADER, PLANNING } from "./bug.ts";
 import { DELETION_BUGS } from "./planted-deletion-bugs.ts";
 import { WATERMARK_BUGS } from "./planted-watermark-bugs.ts";
 import { OPERATION_BUGS } from "./planted-operation-bugs.ts";
@@ -83,7 +83,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
         replace: "if (before < after) {",
       },
       {
-        file: "services/compaction-worker/src/run/check-outputs.ts",
+        file: "services/compaction-worker/src/run/run-compaction.ts",
         find: "if (rowsIn === rowsOut + duplicateRows + deleted + summedRows) return undefined;",
         replace: "if (rowsIn >= rowsOut) return undefined;",
       },
@@ -163,7 +163,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "dead letters removed after a rejection",
-    "services/metastore/src/leader/dead-letters/recover-dead-letters.ts",
+    "services/metastore/src/leader/dead-letters.ts",
     'return !rejection || rejection.cause === "gone" || rejection.cause === "orphaned";',
     'return rejection?.cause !== "gone";',
   ),
@@ -178,19 +178,19 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...OPERATION_BUGS,
   bug(
     "grace period by the node's clock",
-    `${ORPHANS}/orphan-watch.ts`,
+    `${COMPACTION}/orphan-watch.ts`,
     "sweepStartMs - found.firstMs >= graceMs",
     "Date.now() - found.firstMs >= graceMs",
   ),
   bug(
     "grace period from the start of the log",
-    `${ORPHANS}/orphan-watch.ts`,
+    `${COMPACTION}/orphan-watch.ts`,
     "sweepStartMs - found.firstMs >= graceMs",
     "sweepStartMs >= graceMs",
   ),
   bug(
     "candidate removed when noted again",
-    `${ORPHANS}/orphan-watch.ts`,
+    `${COMPACTION}/orphan-watch.ts`,
     "sweepStartMs - found.firstMs >= graceMs",
     "sweepStartMs >= found.firstMs",
   ),
@@ -202,13 +202,13 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "removed orphan stays a candidate",
-    `${ORPHANS}/orphan-watch.ts`,
+    `${COMPACTION}/orphan-watch.ts`,
     "        this.forget(object.id);\n        index.remove",
     "        index.remove",
   ),
   bug(
     "candidates forgotten after each sweep",
-    `${ORPHANS}/orphan-watch.ts`,
+    `${COMPACTION}/orphan-watch.ts`,
     "if (notes.isLast) this.#forgetUnseen(notes.sweepStartMs);",
     "if (notes.isLast) this.#forgetUnseen(nowMs + 1);",
   ),
@@ -244,7 +244,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "dead letters of removed orphans retried forever",
-    "services/metastore/src/leader/dead-letters/recover-dead-letters.ts",
+    "services/metastore/src/leader/dead-letters.ts",
     'return !rejection || rejection.cause === "gone" || rejection.cause === "orphaned";',
     "return rejection === undefined;",
   ),
@@ -287,7 +287,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...ROLLUP_BUGS,
   bug(
     "daily blocks compacted again",
-    `${PLANNING}/daily-compaction.ts`,
+    `${PLANNING}/past-day-jobs.ts`,
     "isFullyMerged && sizeBytes",
     '(isFullyMerged || kind.type === "daily") && sizeBytes',
   ),

@@ -57,7 +57,7 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "partly deleted dataset hidden",
-    `${DELETIONS}/visible-data.ts`,
+    `${DELETIONS}/deleted-data.ts`,
     "    if (!isInside(times, deletion)) continue;\n",
     "",
   ),

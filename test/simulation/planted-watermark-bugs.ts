@@ -1,7 +1,7 @@
 import { BLOCK_INDEX, bug, type PlantedBug } from "./bug.ts";
 
 const TOMBSTONES = `${BLOCK_INDEX}/tombstones.ts`;
-const WATERMARKS = `${BLOCK_INDEX}/watermarks.ts`;
+const WATERMARKS = `${BLOCK_INDEX}/tombstones.ts`;
 const STATE = "services/metastore/src/state";
 
 /** Each of these bugs breaks one of the rules by which watermarks replace tombstones. */

@@ -1,13 +1,12 @@
-import type { CommandResult } from "../../services/metastore/src/state/command-result.ts";
+import type { CommandResult, MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { STATE_VERSION, type CommandEnvelope } from "../../services/metastore/src/state/command-codec.ts";
-import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { MetaNode } from "./node.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
 import type { Decision } from "../../services/metastore/src/compaction/decision.ts";
 import type { Now } from "../../services/metastore/src/block-index/now.ts";
-import { envelopeAt } from "../../services/metastore/src/leader/proposals/leader-clock.ts";
+import { envelopeAt } from "../../services/metastore/src/leader/proposals/command-proposer.ts";
 
 /** The outcome of a proposal, as known to the proposing node. */
 export type Proposed =

@@ -1,7 +1,7 @@
 import { TENANTS } from "./blocks.ts";
 import type { CompactionSettings } from "../../services/metastore/src/compaction/compaction-settings.ts";
 import { Dice } from "../../libs/raft-node/test/simulation/dice.ts";
-import type { DailyRule } from "../../services/metastore/src/compaction/past-day-plan.ts";
+import type { DailyRule } from "../../services/metastore/src/planning/past-day-jobs.ts";
 
 /**
  * The parameters of one simulation run. Each seed gets its own random mix of parameters (swarm

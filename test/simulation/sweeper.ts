@@ -5,9 +5,9 @@ import {
   hasTooManyUnknown,
   classifyOutput,
   isOld,
-} from "../../services/metastore/src/leader/orphans/classify-orphans.ts";
+} from "../../services/metastore/src/leader/sweep-orphans.ts";
 import { type BlockRef, presumedKind } from "../../services/metastore/src/block-index/block-ref.ts";
-import { parseBlockKey } from "../../services/metastore/src/bucket/classify-object.ts";
+import { parseBlockKey } from "../../services/metastore/src/bucket/read-block.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import type { MetaNode } from "./node.ts";
 import type { ReplicatedLog } from "./replicated-log.ts";

@@ -21,8 +21,9 @@ import {
   noPolls,
   stepSucceeded,
   stepFailed,
+  noBackoff,
+  stepBackoff,
 } from "../../services/compaction-worker/src/jobs/poll-timing.ts";
-import { noBackoff, stepBackoff } from "../../services/compaction-worker/src/jobs/worker-backoff.ts";
 import {
   decodePollResponse,
   encodePoll,

@@ -11,7 +11,7 @@ import { type FlushSettings, planFlush } from "../../../services/segment-writer/
 import { sum } from "../../support/statistics.ts";
 import { segmentOf } from "./place-load.ts";
 import { blockOf, START_MS, type Stream, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
-import type { JobOutcome, JobReport, Poll } from "../../../services/metastore/src/planning/poll.ts";
+import type { JobOutcome, JobReport, Poll } from "../../../services/metastore/src/planning/plan-reports.ts";
 import { applyPoll, nowAt } from "../../../services/metastore/test/support/planned-commands.ts";
 
 export interface ShardLoad {

@@ -20,7 +20,7 @@ import type { Stepwise } from "@hearth/runtime";
 
 import { pollResponse } from "../../../services/metastore/src/leader/job-broker.ts";
 import { checkBlocks } from "../../../services/metastore/src/leader/proposals/block-registry.ts";
-import { blocksResponse } from "../../../services/metastore/src/rpc/metadata-queries/blocks-response.ts";
+import { blocksResponse } from "../../../services/metastore/src/rpc/blocks-response.ts";
 import {
   type CommandEnvelope,
   encodeRegistration,

@@ -20,7 +20,7 @@ export {
   type Membership,
   type MembershipTarget,
 } from "./membership.ts";
-export type { ChangeRejection } from "./membership-change.ts";
+export type { ChangeRejection } from "./leader.ts";
 export type { Append, Message, SnapshotMeta } from "./message.ts";
 export { isQuorum, quorumIndex } from "./quorum.ts";
 export { RaftCore, type PeerStatus } from "./raft-core.ts";

@@ -12,8 +12,7 @@ import {
   type MembershipTarget,
   type NodeId,
 } from "./index.ts";
-import { finalStep, firstStep } from "./membership.ts";
-import { MembershipLog } from "./membership-log.ts";
+import { finalStep, firstStep, MembershipLog } from "./membership.ts";
 import { wrongSeeds, type Chance } from "../test/model/seeded.ts";
 import { alwaysShareANode } from "../test/model/slow-quorum.ts";
 

@@ -7,7 +7,7 @@ import {
   stepAppendResponse,
   stepHeartbeatResponse,
 } from "./responses.ts";
-import { advanceCommit, appendAsLeader } from "./commits.ts";
+import { advanceCommit, appendAsLeader, tickLeader, startChange, type ChangeRejection } from "./leader.ts";
 import {
   countOwnVote,
   startPreVote,
@@ -18,9 +18,7 @@ import {
 } from "./elections.ts";
 import type { LogEntry, LogPosition, NodeId } from "./entry.ts";
 import { stepAppend, stepHeartbeat, stepInstallSnapshot } from "./follower.ts";
-import { tickLeader } from "./leader.ts";
 import { decodeMembership, type Membership, type MembershipTarget } from "./membership.ts";
-import { startChange, type ChangeRejection } from "./membership-change.ts";
 import type { Append, Heartbeat, InstallSnapshot, Message } from "./message.ts";
 import type { ProgressState } from "./progress.ts";
 import type { TailLimits } from "./raft-log.ts";

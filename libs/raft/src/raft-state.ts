@@ -1,6 +1,5 @@
 import type { ChainFunction, EntryType, LogEntry, LogPosition, NodeId } from "./entry.ts";
-import { isVoter, type Membership } from "./membership.ts";
-import { MembershipLog } from "./membership-log.ts";
+import { isVoter, type Membership, MembershipLog } from "./membership.ts";
 import type { Message } from "./message.ts";
 import type { Progress } from "./progress.ts";
 import { RaftLog } from "./raft-log.ts";

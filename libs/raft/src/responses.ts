@@ -1,5 +1,5 @@
 import type { NodeId } from "./entry.ts";
-import { advanceCommit } from "./commits.ts";
+import { advanceCommit } from "./leader.ts";
 import type { AppendRejection, AppendResponse, HeartbeatResponse } from "./message.ts";
 import type { Progress } from "./progress.ts";
 import type { RaftState } from "./raft-state.ts";

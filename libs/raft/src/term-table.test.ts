@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { TermTable } from "./term-table.ts";
+import { TermTable } from "./raft-log.ts";
 import { wrongSeeds, type Chance } from "../test/model/seeded.ts";
 
 /**

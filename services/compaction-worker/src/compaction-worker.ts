@@ -25,8 +25,15 @@ import {
   type WorkerLimits,
 } from "./jobs/held-jobs.ts";
 import { isSameClaim, type Job, type JobReport } from "./jobs/job.ts";
-import { leaseEndMs, nextPollMs, noPolls, stepSucceeded, stepFailed } from "./jobs/poll-timing.ts";
-import { noBackoff, stepBackoff } from "./jobs/worker-backoff.ts";
+import {
+  leaseEndMs,
+  nextPollMs,
+  noPolls,
+  stepSucceeded,
+  stepFailed,
+  noBackoff,
+  stepBackoff,
+} from "./jobs/poll-timing.ts";
 import type { CompactionWorkerMetrics } from "./metrics.ts";
 import { decodePollResponse, encodePoll, reportSizeBytes } from "./rpc/poll-codec.ts";
 import type { JobRunner } from "./run/job-runner.ts";

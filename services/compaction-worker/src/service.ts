@@ -11,7 +11,7 @@ import { TempFolder } from "./merge/temp-folder.ts";
 import { ThreadMerger } from "./merge/thread-merger.ts";
 import { compactionWorkerMetrics } from "./metrics.ts";
 import { JobRunner } from "./run/job-runner.ts";
-import { OutputStore } from "./run/output-store.ts";
+import { OutputStore } from "./run/run-compaction.ts";
 
 export interface CompactionWorkerServiceDeps {
   /**

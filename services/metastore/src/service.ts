@@ -6,15 +6,13 @@ import { scaledLimit, TaskGroup } from "@hearth/runtime";
 import { compactionSettingsOf } from "./compaction/config.ts";
 import { createComponents, type Components, type MetastoreServiceDeps } from "./components.ts";
 import type { MetastoreSettings } from "./config.ts";
-import { monitorDiskUntil } from "./disk-monitor.ts";
+import { monitorDiskUntil, SNAPSHOT_BYTES, SnapshotTaker } from "./log-maintenance.ts";
 import { forecastStorageUntil } from "./leader/retention/storage-forecast.ts";
 import { startLeaderLoops } from "./leader/leader-loops.ts";
 import type { BucketOwnership } from "./leader/ownership/bucket-ownership.ts";
-import { CompactionMetrics } from "./metrics/compaction-metrics.ts";
-import { observeLog, reportVerdict } from "./metrics/group-observer.ts";
+import { CompactionMetrics, publishStateMetrics } from "./metrics/state-metrics.ts";
+import { observeLog, reportVerdict, RaftMetrics } from "./metrics/raft-metrics.ts";
 import { metastoreMetrics, type MetastoreMetrics } from "./metrics/metrics.ts";
-import { RaftMetrics } from "./metrics/raft-metrics.ts";
-import { publishStateMetrics } from "./metrics/state-metrics.ts";
 import { clusterOf, openNodeFiles, type NodeFiles } from "./node-files.ts";
 import {
   type Directory,
@@ -26,9 +24,8 @@ import {
   HARD_STATE_FILE,
   type LogStatus,
 } from "@hearth/raft-node";
-import { SNAPSHOT_BYTES, SnapshotTaker } from "./snapshot-taker.ts";
 import { STATE_VERSION, STATE_VERSIONS } from "./state/command-codec.ts";
-import type { CommandResult } from "./state/command-result.ts";
+import type { CommandResult } from "./state/metastore-state.ts";
 import { MetastoreStateMachine } from "./state/metastore-state-machine.ts";
 
 const MB = 1_000_000;

@@ -1,6 +1,5 @@
 import type { Clock } from "@hearth/runtime";
-import type { CommandResult } from "./state/command-result.ts";
-import type { MetastoreState } from "./state/metastore-state.ts";
+import type { CommandResult, MetastoreState } from "./state/metastore-state.ts";
 import type { MetastoreStateMachine } from "./state/metastore-state-machine.ts";
 import type { MetastoreMetrics } from "./metrics/metrics.ts";
 import type { ReplicatedLog } from "@hearth/raft-node";

@@ -39,7 +39,7 @@ import type { World } from "../world.ts";
 import { blockObject } from "../../../services/metastore/test/support/block-objects.ts";
 import { mergeObjects, rollUpObjects } from "../merge.ts";
 import { JOB_LOST } from "../../../services/metastore/src/compaction/compaction.ts";
-import { parseBlockKey } from "../../../services/metastore/src/bucket/classify-object.ts";
+import { parseBlockKey } from "../../../services/metastore/src/bucket/read-block.ts";
 
 const { signal } = new AbortController();
 

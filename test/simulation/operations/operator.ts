@@ -24,7 +24,7 @@ import { POD_LABEL, isCovered, podName, rowAt } from "../rows.ts";
 import { type Periods, ProfileBook } from "./profile-book.ts";
 import type { Sight } from "../seen.ts";
 import type { World } from "../world.ts";
-import { missingBlocks } from "../../../services/metastore/src/bucket/look-up.ts";
+import { missingBlocks } from "../../../services/metastore/src/bucket/find-objects.ts";
 import { queryMetadata } from "../../../services/metastore/src/state/metadata-query.ts";
 
 const STEPS = 30;

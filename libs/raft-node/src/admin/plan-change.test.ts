@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { planAddition, planRemoval, planReplacement } from "./plan-change.ts";
+import { planAddition, planRemoval, planReplacement } from "./plans.ts";
 import { leaderFacts } from "../../test/admin/support/leader-facts.ts";
 
 const ABC = ["a/0", "b/0", "c/0"];

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { planAddition, planRemoval } from "./plan-change.ts";
-import { planProof, provenBy } from "./plan-proof.ts";
+import { planAddition, planRemoval, planProof, provenBy } from "./plans.ts";
 import { leaderFacts } from "../../test/admin/support/leader-facts.ts";
 
 describe("proof that voters are alive", () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { ANY_TERM, termProblem } from "./check-term.ts";
-import { planDemotion, planPromotionToLeader } from "./plan-transfer.ts";
+import { ANY_TERM, termProblem } from "./raft-admin.ts";
+import { planDemotion, planPromotionToLeader } from "./plans.ts";
 import { leaderFacts } from "../../test/admin/support/leader-facts.ts";
 
 function rejected(kind: string, reason: string | RegExp = "") {

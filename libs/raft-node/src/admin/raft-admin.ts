@@ -9,16 +9,24 @@ import {
 import { isJoint, type ChangeRejection, type MembershipTarget } from "@hearth/raft";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-
-import { notLeader } from "../node/not-leader.ts";
+import { notLeader, type ReplicatedLog } from "../replicated-log/replicated-log.ts";
 import type { RaftNode } from "../node/raft-node.ts";
 import type { Identity } from "../replicated-log/identity.ts";
-import type { ReplicatedLog } from "../replicated-log/replicated-log.ts";
-import { termProblem } from "./check-term.ts";
-import { rejected, type Done, type LeaderFacts, type Rejection } from "./plan.ts";
-import { planAddition, planRemoval, planReplacement, type ChangePlan } from "./plan-change.ts";
-import { planProof, provenBy } from "./plan-proof.ts";
-import { planDemotion, planPromotionToLeader, type TransferPlan } from "./plan-transfer.ts";
+import {
+  rejected,
+  type Done,
+  type LeaderFacts,
+  type Rejection,
+  planAddition,
+  planRemoval,
+  planReplacement,
+  type ChangePlan,
+  planProof,
+  provenBy,
+  planDemotion,
+  planPromotionToLeader,
+  type TransferPlan,
+} from "./plans.ts";
 
 /** The subset of the replicated log's interface that admin operations need. */
 export interface AdminLog extends Pick<ReplicatedLog<unknown>, "status" | "readIndex" | "takeSnapshot"> {
@@ -257,6 +265,23 @@ export class RaftAdmin {
     }
     return true;
   }
+}
+
+/**
+ * A wildcard that matches any term. It is meant for tools that contact several nodes, which may not
+ * all be in the same term.
+ */
+export const ANY_TERM: bigint = 2n ** 64n - 1n;
+
+/**
+ * Checks that the caller's view of the group is up to date. Returns an error message if the
+ * caller's term differs from the node's, and undefined otherwise.
+ *
+ * @param currentTerm - the term that the caller last saw, or {@link ANY_TERM} to skip the check.
+ */
+export function termProblem(currentTerm: bigint, nodeTerm: number): string | undefined {
+  if (currentTerm === ANY_TERM || currentTerm === BigInt(nodeTerm)) return undefined;
+  return `the term has changed, check the group's state and retry: current_term=${currentTerm} node_term=${nodeTerm}`;
 }
 
 function rejectionError({ kind, reason }: Rejection): Error {

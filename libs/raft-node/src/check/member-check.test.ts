@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
-
 import { CheckedGroup } from "../../test/check/support/checked-group.ts";
+import type { Membership } from "@hearth/raft";
+import { evaluateStates, type StateVerdict, commandVersion } from "./member-check.ts";
 
 describe("a leader", () => {
   it("compares each checkpoint once, after giving the others time to reach it", async () => {
@@ -193,5 +194,103 @@ describe("a leader that can write versions 1 and 2", () => {
     const group = new CheckedGroup(2);
     group.membership = { voters: ["a/0"], outgoing: [], learners: [] };
     expect(group.check.commandVersion).toBe(2);
+  });
+});
+
+interface Case {
+  readonly name: string;
+  /** The group's membership, which defaults to three voters. */
+  readonly membership?: Partial<Membership>;
+  /** The state digest reported by each node. */
+  readonly digests: Readonly<Record<string, string>>;
+  readonly want: StateVerdict;
+}
+
+const five = { voters: ["a", "b", "c", "d", "e"] };
+
+describe("evaluateStates", () => {
+  it.each<Case>([
+    { name: "accepts equal digests", digests: { a: "1", b: "1", c: "1" }, want: { type: "equal" } },
+    {
+      name: "accepts a quorum of equal digests if one is missing",
+      digests: { a: "1", c: "1" },
+      want: { type: "equal" },
+    },
+    {
+      name: "finds a node that differs from a quorum",
+      digests: { a: "1", b: "2", c: "1" },
+      want: { type: "diverged", digest: "1", nodes: ["b"] },
+    },
+    {
+      name: "finds several nodes that differ from a quorum and from each other",
+      membership: five,
+      digests: { a: "3", b: "1", c: "2", d: "1", e: "1" },
+      want: { type: "diverged", digest: "1", nodes: ["a", "c"] },
+    },
+    {
+      name: "is undecided if only two of five voters agree",
+      membership: five,
+      digests: { a: "1", b: "1", c: "2" },
+      want: { type: "undecided" },
+    },
+    { name: "is undecided if all differ", digests: { a: "1", b: "2", c: "3" }, want: { type: "undecided" } },
+    {
+      name: "is undecided if two of three voters respond and differ",
+      digests: { a: "1", b: "2" },
+      want: { type: "undecided" },
+    },
+    {
+      name: "is undecided if both of two voters differ",
+      membership: { voters: ["a", "b"] },
+      digests: { a: "1", b: "2" },
+      want: { type: "undecided" },
+    },
+    {
+      name: "cannot decide if only one of three voters has the checkpoint",
+      digests: { a: "1" },
+      want: { type: "unknown" },
+    },
+    {
+      name: "cannot decide if only learners and one voter have the checkpoint",
+      membership: { learners: ["x", "y"] },
+      digests: { a: "1", x: "1", y: "2" },
+      want: { type: "unknown" },
+    },
+    {
+      name: "finds a learner that differs",
+      membership: { learners: ["x"] },
+      digests: { a: "1", b: "1", x: "2" },
+      want: { type: "diverged", digest: "1", nodes: ["x"] },
+    },
+    {
+      name: "is undecided if only the new half of a joint configuration agrees",
+      membership: { voters: ["a", "b", "d"], outgoing: ["a", "c", "e"] },
+      digests: { a: "1", b: "1", c: "2", d: "1" },
+      want: { type: "undecided" },
+    },
+    {
+      name: "finds a node that differs from both halves of a joint configuration",
+      membership: { voters: ["a", "b", "d"], outgoing: ["a", "b", "c"] },
+      digests: { a: "1", b: "1", c: "2", d: "1" },
+      want: { type: "diverged", digest: "1", nodes: ["c"] },
+    },
+  ])("$name", ({ membership, digests, want }) => {
+    const all = { voters: ["a", "b", "c"], outgoing: [], learners: [], ...membership };
+    expect(evaluateStates(all, new Map(Object.entries(digests)))).toEqual(want);
+  });
+});
+
+describe("the version in which a leader writes commands", () => {
+  it.each<{ name: string; own?: [number, number]; others: (number | undefined)[]; want: number }>([
+    { name: "its newest if it has no peers", others: [], want: 3 },
+    { name: "its newest if all members know it", others: [3, 3], want: 3 },
+    { name: "its newest if the others have newer ones", others: [4, 5], want: 3 },
+    { name: "that of the oldest member", others: [3, 2], want: 2 },
+    { name: "its oldest if a member's version is unknown", others: [3, undefined], want: 1 },
+    { name: "its oldest if a member is too old", own: [2, 3], others: [3, 1], want: 2 },
+    { name: "the only one that it can write", own: [1, 1], others: [undefined, 1, 2], want: 1 },
+  ])("is $name", ({ own = [1, 3], others, want }) => {
+    const [oldest, newest] = own;
+    expect(commandVersion({ oldest, newest }, others)).toBe(want);
   });
 });

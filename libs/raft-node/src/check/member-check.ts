@@ -1,14 +1,11 @@
-import { membersOf, type Membership, type NodeId } from "@hearth/raft";
-
+import { membersOf, type Membership, type NodeId, isQuorum } from "@hearth/raft";
 import type { Checkpoint } from "../node/applier.ts";
-import { commandVersion, type CommandVersions } from "./command-version.ts";
-import { evaluateStates, type StateVerdict } from "./evaluate-states.ts";
 import {
   handleStateRequest,
   type CheckedLog,
   type StateResponse,
   type StateRequest,
-} from "./state-request.ts";
+} from "./state-requests.ts";
 
 export interface MemberCheckDeps {
   readonly log: CheckedLog;
@@ -185,4 +182,68 @@ export class MemberCheck {
     );
     await Promise.all(stopping);
   }
+}
+
+export type StateVerdict =
+  /** A quorum of voters reported a digest for the checkpoint, and all reported digests match. */
+  | { readonly type: "equal" }
+  /**
+   * A quorum agrees on `digest`, but some nodes reported a different digest. Those nodes are listed
+   * in `nodes`, in sorted order.
+   */
+  | { readonly type: "diverged"; readonly digest: string; readonly nodes: readonly NodeId[] }
+  /**
+   * The voters disagree and no digest is backed by a quorum, so we cannot tell which nodes are
+   * correct.
+   */
+  | { readonly type: "undecided" }
+  /** No verdict is possible, because too few nodes reported a digest for the checkpoint. */
+  | { readonly type: "unknown" };
+
+/**
+ * Compares the nodes' digests at a checkpoint to find out whether any node's state has diverged. A
+ * checkpoint is a log index at which every node records a digest (hash) of its state.
+ *
+ * A digest is accepted as correct only if a quorum of all voters agrees on it. If we counted only
+ * the nodes that responded, diverged nodes could outvote a healthy node and make it stop. Learners
+ * are checked too, but do not count toward the quorum.
+ *
+ * @param digests - the digest from each node that has the checkpoint, including the leader.
+ */
+export function evaluateStates(membership: Membership, digests: ReadonlyMap<NodeId, string>): StateVerdict {
+  const voterDigests = new Set<string>();
+  for (const node of [...membership.voters, ...membership.outgoing]) {
+    const digest = digests.get(node);
+    if (digest !== undefined) voterDigests.add(digest);
+  }
+  for (const digest of voterDigests) {
+    if (!isQuorum(membership, (node) => digests.get(node) === digest)) continue;
+    const nodes = [...digests.keys()].filter((node) => digests.get(node) !== digest).toSorted();
+    return nodes.length === 0 ? { type: "equal" } : { type: "diverged", digest, nodes };
+  }
+  return { type: voterDigests.size > 1 ? "undecided" : "unknown" };
+}
+
+/** The range of command versions that this build can write and apply. */
+export interface CommandVersions {
+  /** The oldest command version that this build can write and apply. */
+  readonly oldest: number;
+  /** The newest command version that this build can write and apply. */
+  readonly newest: number;
+}
+
+/**
+ * Chooses the command version that the leader writes. This is the newest version that all members
+ * can apply, but never lower than `oldest`. A member that does not even support `oldest` will halt
+ * at the first command that it cannot apply.
+ *
+ * @param others - the newest version supported by each of the other members, including learners. An
+ *   entry is undefined if that member's version is unknown.
+ */
+export function commandVersion(
+  { oldest, newest }: CommandVersions,
+  others: readonly (number | undefined)[],
+): number {
+  const common = Math.min(newest, ...others.map((version) => version ?? oldest));
+  return Math.max(oldest, common);
 }

@@ -4,7 +4,7 @@ import type { Logger } from "@hearth/telemetry";
 
 import { firstIdentity, NONCE_BYTES, nonceOf, type Identity } from "../replicated-log/identity.ts";
 import { mayCampaign, planFirstBoot } from "./plan-first-boot.ts";
-import type { MembershipClient } from "./membership-client.ts";
+import type { MembershipClient } from "./membership-rpc.ts";
 
 const RETRY_MS = 300;
 /**

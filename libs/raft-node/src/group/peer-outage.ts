@@ -11,7 +11,7 @@
 import { NodeState } from "@hearth/proto/hearth/raft/v1";
 import type { Clock } from "@hearth/runtime";
 
-import type { MembershipClient } from "./membership-client.ts";
+import type { MembershipClient } from "./membership-rpc.ts";
 
 /** The result of asking another node for its status. */
 export type ProbeResult =

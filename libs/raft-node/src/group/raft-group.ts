@@ -17,10 +17,8 @@ import {
 import type { Logger } from "@hearth/telemetry";
 
 import type { Directory } from "../disk/directory.ts";
-import { CheckClient } from "../check/check-client.ts";
-import type { CommandVersions } from "../check/command-version.ts";
-import { checkService } from "../check/check-service.ts";
-import { MemberCheck, type VerdictReport } from "../check/member-check.ts";
+import { CheckClient, checkService } from "../check/state-requests.ts";
+import { type CommandVersions, MemberCheck, type VerdictReport } from "../check/member-check.ts";
 import type { RaftNode } from "../node/raft-node.ts";
 import {
   noNetwork,
@@ -41,8 +39,7 @@ import type { StorageDeps } from "../replicated-log/open-storage.ts";
 import type { StateMachine } from "../replicated-log/replicated-log.ts";
 import { FIRST_TERM } from "./plan-first-boot.ts";
 import { decideFirstIdentity, waitForPeersToBootstrap } from "./first-boot.ts";
-import { MembershipClient } from "./membership-client.ts";
-import { membershipService } from "./membership-service.ts";
+import { MembershipClient, membershipService } from "./membership-rpc.ts";
 import { PeerNetwork } from "./peer-network.ts";
 import { PeerOutage, probePeer, type GroupProbeResults } from "./peer-outage.ts";
 import { planPromotion } from "./plan-membership.ts";

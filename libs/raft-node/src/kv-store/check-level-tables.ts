@@ -1,9 +1,3 @@
-import { readdir, readFile } from "node:fs/promises";
-import { join } from "node:path";
-import { MAX_VARINT53_BYTES, VarintReader } from "@hearth/columns";
-import { crc32c } from "./crc32c.ts";
-import { KvUnreadableError } from "./kv-store.ts";
-
 /**
  * Verifies the table files of a LevelDB store before it is opened. We have to do this ourselves,
  * because LevelDB skips verification when it is used through the `level` package. A flipped bit
@@ -16,6 +10,10 @@ import { KvUnreadableError } from "./kv-store.ts";
  *
  * Source: LevelDB, doc/table_format.md.
  */
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { MAX_VARINT53_BYTES, VarintReader } from "@hearth/columns";
+import { KvUnreadableError } from "./kv-store.ts";
 
 const TABLE_NAME = /\.(?:ldb|sst)$/;
 const FOOTER_BYTES = 48;
@@ -69,6 +67,23 @@ export function tableProblem(table: Uint8Array): string | undefined {
     if (error instanceof RangeError) return error.message;
     throw error;
   }
+}
+
+/** LevelDB uses CRC-32C (Castagnoli). `crc32` from `node:zlib` has a different polynomial. */
+const POLYNOMIAL = 0x82f6_3b78;
+
+const TABLE = new Uint32Array(256);
+for (let byte = 0; byte < 256; byte++) {
+  let crc = byte;
+  for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0);
+  TABLE[byte] = crc;
+}
+
+/** Returns the CRC-32C of `bytes` as an unsigned 32-bit integer. */
+export function crc32c(bytes: Uint8Array): number {
+  let crc = 0xffff_ffff;
+  for (let at = 0; at < bytes.length; at++) crc = (crc >>> 8) ^ TABLE[(crc ^ bytes[at]!) & 0xff]!;
+  return ~crc >>> 0;
 }
 
 function hasFooter(table: Uint8Array): boolean {

@@ -13,8 +13,7 @@ import {
 } from "./kv-store.ts";
 import { openLevelStore } from "./level-store.ts";
 import { FaultyKvDisk } from "../../test/support/faulty-kv-disk.ts";
-import { tableProblem } from "./check-level-tables.ts";
-import { crc32c } from "./crc32c.ts";
+import { tableProblem, crc32c } from "./check-level-tables.ts";
 
 const everything: KvRange = { from: Uint8Array.of(), to: Uint8Array.of(255) };
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);

@@ -3,21 +3,26 @@ import { diskErrorOf, ResourceExhaustedError, RETRY_AFTER_MS, UnavailableError }
 import { defaultRaftSettings, type Alarm, type LogEntry, type RaftStatus } from "@hearth/raft";
 import { scaledLimit, untilAborted, type Clock, type Random } from "@hearth/runtime";
 
-import { markDiverged } from "../replicated-log/divergence-file.ts";
-import type { HardState } from "../replicated-log/hard-state.ts";
-import type { Identity } from "../replicated-log/identity.ts";
-import { chainValue } from "../replicated-log/log-entry.ts";
 import {
+  markDiverged,
   openStorage,
   type ClusterSettings,
   type OpenStorage,
   type StorageDeps,
 } from "../replicated-log/open-storage.ts";
+import type { HardState } from "../replicated-log/hard-state.ts";
+import type { Identity } from "../replicated-log/identity.ts";
+import { chainValue } from "../replicated-log/log-entry.ts";
 import type { RefusalReason } from "../replicated-log/recovery.ts";
-import type { LogRole, LogStatus, ReplicatedLog, StateMachine } from "../replicated-log/replicated-log.ts";
+import {
+  type LogRole,
+  type LogStatus,
+  type ReplicatedLog,
+  type StateMachine,
+  notLeader,
+} from "../replicated-log/replicated-log.ts";
 import { FileDisk, type FileDiskSettings } from "./file-disk.ts";
 import type { NodeNetwork } from "./node-ports.ts";
-import { notLeader } from "./not-leader.ts";
 import { RaftNode } from "./raft-node.ts";
 
 export interface RaftLogSettings extends ClusterSettings, FileDiskSettings {

@@ -1,7 +1,10 @@
+/**
+ * Opens a node's storage at startup. This module reads the files, asks {@link planRecovery} how to
+ * proceed, and makes any repairs that the plan calls for.
+ */
 import { KvUnreadableError, type KvStore } from "../kv-store/kv-store.ts";
 import { diskErrorOf, FailedPreconditionError, invariant } from "@hearth/errors";
 import type { Directory } from "../disk/directory.ts";
-import { readDivergence } from "./divergence-file.ts";
 import { HardStateFile, type HardState } from "./hard-state.ts";
 import { bootstrapMembership, bootstrapPosition, firstIdentity, nonceOf, type Identity } from "./identity.ts";
 import type { LogPosition, Membership } from "@hearth/raft";
@@ -16,11 +19,6 @@ import {
 import type { SnapshotHeader } from "./snapshot-file.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 import type { StateMachine } from "./replicated-log.ts";
-
-/**
- * Opens a node's storage at startup. This module reads the files, asks {@link planRecovery} how to
- * proceed, and makes any repairs that the plan calls for.
- */
 
 export interface StorageDeps {
   /** The directory that holds the hard state file (term, vote and last acknowledged entry). */
@@ -126,6 +124,46 @@ interface ExaminedStorage {
 
 type ExaminationOutcome = ExaminedStorage | { readonly type: "unreadable"; readonly cause: unknown };
 
+type Planned = Pick<
+  ExaminedStorage,
+  "plan" | "snapshot" | "membership" | "isMembershipOfSettings" | "findings"
+>;
+
+type Opened = Pick<ExaminedStorage, "log" | "hardState" | "identity" | "divergence">;
+
+interface Candidate {
+  /**
+   * The header of the snapshot that was loaded into the state machine, or undefined if the empty
+   * initial state was loaded.
+   */
+  readonly header: SnapshotHeader | undefined;
+  readonly hasFiles: boolean;
+}
+
+/**
+ * The name of the marker file that is written next to the hard state when a node's state diverges
+ * from the rest of its group. A marked node refuses to start until its folders have been emptied,
+ * because its snapshots may contain the bad state.
+ */
+const FILE = "state-diverged";
+const TEMPORARY_FILE = `${FILE}.tmp`;
+const MAX_BYTES = 4096;
+
+/**
+ * Writes the divergence marker file. The file is durable by the time the promise resolves.
+ *
+ * @param detail - an explanation for operators, which {@link readDivergence} returns.
+ */
+export async function markDiverged(directory: Directory, detail: string): Promise<void> {
+  {
+    await using file = await directory.create(TEMPORARY_FILE);
+    await file.writeAt(0, new TextEncoder().encode(detail));
+    await file.sync();
+  }
+  await directory.rename(TEMPORARY_FILE, FILE);
+  await directory.sync();
+}
+
 /**
  * Opens and reads the node's files, and plans the recovery. This is the read-only first half of
  * {@link openStorage}, although LevelDB may still reorganize its own files when it is opened.
@@ -173,13 +211,6 @@ async function closeExamined({ hardStateFile, log }: ExaminedStorage): Promise<v
   await hardStateFile?.[Symbol.asyncDispose]();
   await log[Symbol.asyncDispose]();
 }
-
-type Planned = Pick<
-  ExaminedStorage,
-  "plan" | "snapshot" | "membership" | "isMembershipOfSettings" | "findings"
->;
-
-type Opened = Pick<ExaminedStorage, "log" | "hardState" | "identity" | "divergence">;
 
 async function planFrom(
   { header, hasFiles }: Candidate,
@@ -311,15 +342,6 @@ async function readLog(
   return { identity, start, hasEntries, chain };
 }
 
-interface Candidate {
-  /**
-   * The header of the snapshot that was loaded into the state machine, or undefined if the empty
-   * initial state was loaded.
-   */
-  readonly header: SnapshotHeader | undefined;
-  readonly hasFiles: boolean;
-}
-
 /**
  * Loads each possible starting point for recovery into the state machine, and yields it. Intact
  * snapshots come first, from newest to oldest, followed by the empty state.
@@ -366,4 +388,15 @@ async function loadWhole(
 
 function identityOf(cluster: ClusterSettings): { name: string; peers: readonly string[]; nodeName: string } {
   return { name: cluster.clusterName, peers: cluster.initialPeers, nodeName: cluster.nodeName };
+}
+
+/**
+ * Returns the contents of the divergence marker file, or undefined if the file does not exist. The
+ * node counts as diverged whenever the file exists, even if its contents are corrupt.
+ */
+async function readDivergence(directory: Directory): Promise<string | undefined> {
+  const file = await directory.open(FILE);
+  if (!file) return undefined;
+  await using _ = file;
+  return new TextDecoder().decode(await file.readAt(0, MAX_BYTES));
 }

@@ -1,3 +1,6 @@
+import { NotLeaderError } from "@hearth/errors";
+import { nameOf, type NodeId } from "@hearth/raft";
+
 /**
  * A durable log of commands, and the state machine that applies them. The metastore proposes
  * commands and reads its state through this interface.
@@ -110,3 +113,17 @@ export type Outcome<Result> =
    * The command needs a newer version or more memory, so this node must stop without applying it.
    */
   | { readonly type: "unsupported"; readonly reason: string };
+
+/**
+ * Creates the error for a request that only the leader can handle.
+ *
+ * @param leader - the current leader, or undefined if it is not known.
+ */
+export function notLeader(leader: NodeId | undefined): NotLeaderError {
+  if (leader === undefined) return new NotLeaderError("the metastore currently has no leader");
+  const address = nameOf(leader);
+  return new NotLeaderError("another node leads the metastore", {
+    operatorFacts: `leader=${leader}`,
+    leader: { id: leader, address },
+  });
+}

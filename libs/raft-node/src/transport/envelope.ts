@@ -2,7 +2,7 @@ import { Code, DomainError } from "@hearth/errors";
 import type { Envelope } from "@hearth/proto/hearth/raft/v1";
 import { nameOf, type NodeId } from "@hearth/raft";
 import type { Identity } from "../replicated-log/identity.ts";
-import { InvalidFrameError, required } from "./invalid-frame-error.ts";
+import { InvalidFrameError, required } from "./frame.ts";
 
 /** Thrown when a request is addressed to a different cluster or node, and must be ignored. */
 export class ForeignEnvelopeError extends DomainError {

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { entrySizeBytes, type LogEntry } from "@hearth/raft";
 import { ManualClock } from "@hearth/testing";
-import type { FrameMessage } from "./frame-message.ts";
+import type { FrameMessage } from "./frame.ts";
 import { ForeignEnvelopeError } from "./envelope.ts";
 import { SendQueue, type SendQueueDeps, type SendQueueSettings } from "./send-queue.ts";
 import { decodeFrame } from "./wire-messages.ts";

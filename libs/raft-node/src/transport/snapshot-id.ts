@@ -1,8 +1,7 @@
 import type { SnapshotId as WireSnapshotId, InstallSnapshotRequest } from "@hearth/proto/hearth/raft/v1";
 import type { LogPosition, NodeId } from "@hearth/raft";
-import { MAX_CHUNK_BYTES } from "./frame-limits.ts";
-import { InvalidFrameError, required, safeInteger } from "./invalid-frame-error.ts";
-import { decodePosition } from "./wire-bodies.ts";
+import { MAX_CHUNK_BYTES, InvalidFrameError, required, safeInteger } from "./frame.ts";
+import { decodePosition } from "./wire-messages.ts";
 
 /** Identifies the content of a snapshot file. Files with the same ID are identical. */
 export interface SnapshotId {

@@ -8,8 +8,7 @@ import {
   type UnchainedEntry,
 } from "@hearth/raft";
 import { ByteReader, ByteWriter } from "@hearth/columns";
-import { MAX_FRAME_BYTES, MAX_PAYLOAD_BYTES } from "./frame-limits.ts";
-import { InvalidFrameError } from "./invalid-frame-error.ts";
+import { MAX_FRAME_BYTES, MAX_PAYLOAD_BYTES, InvalidFrameError } from "./frame.ts";
 
 /**
  * Encodes the entries of an Append message; see `raft.proto` for the layout. Indexes are omitted,

@@ -29,7 +29,7 @@ const cluster = (name: string, file: string, find: string, replace: string): Pla
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   cluster(
     "commit on a majority of any term",
-    `${RAFT}/commits.ts`,
+    `${RAFT}/leader.ts`,
     "if (index <= raft.commit || raft.log.term(index) !== raft.term) return;",
     "if (index <= raft.commit) return;",
   ),
@@ -155,13 +155,13 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   cluster(
     "configuration change before a commit of the term",
-    `${RAFT}/membership-change.ts`,
+    `${RAFT}/leader.ts`,
     'if (raft.log.term(raft.commit) !== raft.term) return "not-settled";',
     "",
   ),
   cluster(
     "second configuration change while one is in progress",
-    `${RAFT}/membership-change.ts`,
+    `${RAFT}/leader.ts`,
     'if (raft.memberships.currentIndex > raft.commit || isJoint(raft.membership)) return "change-under-way";',
     "",
   ),
@@ -179,7 +179,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   cluster(
     "joint configuration never left",
-    `${RAFT}/commits.ts`,
+    `${RAFT}/leader.ts`,
     "if (isJoint(raft.membership)) appendMembership(raft, finalStep(raft.membership));",
     "if (isJoint(raft.membership)) return;",
   ),

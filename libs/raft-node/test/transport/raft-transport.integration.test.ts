@@ -8,7 +8,7 @@ import { RaftTransportService } from "@hearth/proto/hearth/raft/v1";
 import type { LogEntry } from "@hearth/raft";
 import { http2Transport } from "@hearth/rpc";
 import { originOf } from "../../src/transport/envelope.ts";
-import type { FrameMessage } from "../../src/transport/frame-message.ts";
+import type { FrameMessage } from "../../src/transport/frame.ts";
 import { encodeFrame } from "../../src/transport/wire-messages.ts";
 import { listen, wrapped } from "./support/listening-node.ts";
 import { Recorded } from "./support/recorded.ts";

@@ -4,9 +4,12 @@ import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { FrameSchema, type RaftMessageSchema } from "@hearth/proto/hearth/raft/v1";
 import { seededRandom, type Random } from "@hearth/runtime";
-import { MAX_FRAME_BYTES, messageSizeBytes } from "../../src/transport/frame-limits.ts";
-import type { FrameMessage } from "../../src/transport/frame-message.ts";
-import { InvalidFrameError } from "../../src/transport/invalid-frame-error.ts";
+import {
+  MAX_FRAME_BYTES,
+  messageSizeBytes,
+  type FrameMessage,
+  InvalidFrameError,
+} from "../../src/transport/frame.ts";
 import { encodeEntries } from "../../src/transport/wire-entries.ts";
 import { decodeFrame, encodeFrame } from "../../src/transport/wire-messages.ts";
 import {

@@ -1,5 +1,4 @@
 import { describe, expect, it } from "@jest/globals";
-
 import {
   leaseEndMs,
   MIN_PAUSE_MS,
@@ -8,7 +7,11 @@ import {
   stepSucceeded,
   stepFailed,
   type PollHistory,
+  noBackoff,
+  stepBackoff,
 } from "./poll-timing.ts";
+import { failed } from "../../test/support/jobs.ts";
+import { failure, REMOVED } from "./job.ts";
 
 const timing = { firstPollMs: 700, intervalMs: 5000 };
 const quiet = { hasOutcomes: false, holdsLeases: false, jitter: 0 };
@@ -79,5 +82,32 @@ describe("leases", () => {
   it("last from when the last successful poll was sent", () => {
     expect(leaseEndMs(noPolls)).toBe(Infinity);
     expect(leaseEndMs(failedTimes(3))).toBe(16_000);
+  });
+});
+
+const outage = failure("transient", "no bucket");
+
+describe("a worker that cannot reach the bucket", () => {
+  it("pauses longer after each failure", () => {
+    const first = stepBackoff(noBackoff, outage, 1000);
+    expect(first.untilMs).toBe(6000);
+    expect(stepBackoff(first, outage, 6000).untilMs).toBe(16_000);
+    const later = Array.from({ length: 20 }).reduce<typeof first>(
+      (rest) => stepBackoff(rest, outage, rest.untilMs),
+      first,
+    );
+    expect(stepBackoff(later, outage, later.untilMs).untilMs).toBe(later.untilMs + 60_000);
+  });
+
+  it("counts jobs that fail at the same time as one failure", () => {
+    const first = stepBackoff(noBackoff, outage, 1000);
+    expect(stepBackoff(first, outage, 1001)).toEqual(first);
+  });
+
+  it.each([
+    { outcome: REMOVED, want: noBackoff },
+    { outcome: failed("poison"), want: { untilMs: 6000, failureCount: 1 } },
+  ])("pauses until $want.untilMs after a job that ended as $outcome.case", ({ outcome, want }) => {
+    expect(stepBackoff(stepBackoff(noBackoff, outage, 1000), outcome, 7000)).toEqual(want);
   });
 });

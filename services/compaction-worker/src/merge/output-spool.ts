@@ -5,7 +5,7 @@ import { MemorySink, type ByteSink } from "@hearth/block";
 import { invariant } from "@hearth/errors";
 
 import type { Content } from "./merger.ts";
-import { tempFileError } from "./temp-file-error.ts";
+import { tempFileError } from "./temp-folder.ts";
 
 /**
  * Buffers output blocks until they are uploaded. Blocks are kept in memory up to a limit, and spill

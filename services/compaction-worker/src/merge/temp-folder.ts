@@ -6,8 +6,8 @@
 import { readdir, rm, stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
-
 import type { Random } from "@hearth/runtime";
+import { UnavailableError } from "@hearth/errors";
 
 const PREFIX = "hearth-compaction";
 
@@ -51,6 +51,16 @@ export class TempFolder implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await rm(this.#path, { recursive: true, force: true });
   }
+}
+
+/**
+ * Wraps an I/O error on a temporary file in an `UnavailableError`. Such an error means that the
+ * local disk is full or broken, not that the blocks are bad, so the job may succeed later or on
+ * another worker.
+ */
+export function tempFileError(error: unknown): UnavailableError {
+  const { code } = error as NodeJS.ErrnoException;
+  return new UnavailableError(`cannot use a temporary file: errno=${code}`, { cause: error });
 }
 
 /**

@@ -1,11 +1,8 @@
 import { rm } from "node:fs/promises";
-
-import { packBlockMeta, type SourceFault, VERIFY_READ_BYTES } from "@hearth/block";
+import { packBlockMeta, type SourceFault, VERIFY_READ_BYTES, MergeMemory } from "@hearth/block";
 import { shareBucket, type BucketSource } from "@hearth/object-store";
-import { type MemoryPool, Threads, WorkerPool } from "@hearth/worker-pool";
-
+import { type MemoryPool, Threads, WorkerPool, type MemoryNeed } from "@hearth/worker-pool";
 import type { CompactionJob, StoredBlock } from "../jobs/job.ts";
-import { predictJobMemory } from "./job-memory.ts";
 import type * as tasks from "./merge-worker.ts";
 import type { Merged, Merger } from "./merger.ts";
 import type { TempFolder } from "./temp-folder.ts";
@@ -102,8 +99,39 @@ export class ThreadMerger implements Merger, AsyncDisposable {
   }
 }
 
+/**
+ * `MergeMemory` assumes that a merge fills its buffers. Small sources fill only `minBytes`, plus a
+ * multiple of their stored size: 1 MiB of segments fills about 10 + 12 = 22 MiB.
+ */
+const BUFFERS = { minBytes: 10 * 2 ** 20, perSegmentByte: 12, perBlockByte: 40 };
+const SERIES_BYTES = 2_400;
+
 /** Returns the tenant of a job, or an empty string for segments that several tenants share. */
 function fairnessKeyOf({ sources }: CompactionJob): string {
   const tenants = new Set(sources.flatMap(({ datasets }) => datasets.map(({ tenant }) => tenant)));
   return tenants.size === 1 ? [...tenants][0]! : "";
+}
+
+/** Predicts a job's memory. The metastore has sized the job to fit `jobMemoryBytes` if it can. */
+function predictJobMemory({ sources }: CompactionJob, jobMemoryBytes: number): MemoryNeed {
+  const bound = sources.reduce((memory, source) => memory.add(source), new MergeMemory());
+  const filledBytes = sources.reduce(
+    (sum, { kind, sizeBytes }) =>
+      sum + sizeBytes * (kind.type === "segment" ? BUFFERS.perSegmentByte : BUFFERS.perBlockByte),
+    BUFFERS.minBytes,
+  );
+  const unusedBytes = Math.max(0, new MergeMemory().bytes - filledBytes);
+  // `MergeMemory` assumes that segments repeat each other's series. The series within one
+  // dataset are all distinct, so we add memory for the dataset with the most.
+  const seriesCount = sources
+    .flatMap(({ kind, datasets }) => (kind.type === "segment" ? datasets : []))
+    .reduce((most, each) => Math.max(most, each.seriesCount), 0);
+  const bytes = Math.min(bound.bytes - unusedBytes + SERIES_BYTES * seriesCount, jobMemoryBytes || Infinity);
+  // Unlike a query, a job has no filter that could make it much smaller than predicted. So it needs
+  // half of its prediction to start, instead of the usual third.
+  return {
+    kind: "compaction",
+    bytes,
+    minBytes: bytes / 2,
+  };
 }

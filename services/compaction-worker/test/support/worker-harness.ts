@@ -14,7 +14,7 @@ import { CompactionWorker, type CompactionWorkerOptions } from "../../src/compac
 import type { CompactionJob } from "../../src/jobs/job.ts";
 import { compactionWorkerMetrics } from "../../src/metrics.ts";
 import { JobRunner } from "../../src/run/job-runner.ts";
-import { OutputStore } from "../../src/run/output-store.ts";
+import { OutputStore } from "../../src/run/run-compaction.ts";
 import { FakeMetastore, type PollFault } from "./fake-metastore.ts";
 import { TextMerger } from "./text-blocks.ts";
 

@@ -13,7 +13,7 @@ import {
   translateRecord,
   visitDatasets,
 } from "./block-record.ts";
-import { type DescriptorOverlap, DescriptorStatistics } from "./descriptor-statistics.ts";
+import { type DescriptorOverlap, DescriptorStatistics, Vocabulary } from "./vocabulary.ts";
 import { PartitionTenants, type TenantRows } from "./partition-tenants.ts";
 import { RecordStore } from "./record-store.ts";
 import { RowList } from "./row-list.ts";
@@ -26,7 +26,6 @@ import {
   writeUlidWords,
 } from "../encoding/ulid-words.ts";
 import type { DatasetDescriptor, SharedNames } from "./shared-names.ts";
-import { Vocabulary } from "./vocabulary.ts";
 
 /** A half-open range of time in Unix milliseconds. */
 export interface SearchRange {

@@ -1,8 +1,7 @@
 import { SEGMENT } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
-import { hashOf } from "./id-table.ts";
-import { type Tombstone, TombstoneRecords, tombstonesIn, waitingIn } from "./tombstone-records.ts";
+import { hashOf, type Tombstone, TombstoneRecords, tombstonesIn, waitingIn } from "./tombstone-records.ts";
 import { START_MS, ulidAt } from "../../test/support/blocks.ts";
 
 const random = seededRandom(1);

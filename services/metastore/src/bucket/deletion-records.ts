@@ -15,7 +15,7 @@ import {
 } from "@hearth/object-store";
 import { RequestDeletionCommandSchema } from "@hearth/proto/hearth/metastore/v1";
 import { requestRejection, type Deletion, type DeletionRequest } from "../deletions/deletion.ts";
-import { requestFromWire, requestToWire } from "../deletions/request-codec.ts";
+import { requestFromWire, requestToWire } from "../deletions/deletion-codec.ts";
 
 const CRC_BYTES = 4;
 

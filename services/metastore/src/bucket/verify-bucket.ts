@@ -4,9 +4,8 @@ import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/o
 import type { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { type Clock, mapAhead, type Random, type RateLimit, retry } from "@hearth/runtime";
 import { refFromWire } from "../compaction/decision-codec.ts";
-import { parseBlockKey, readRejection } from "./classify-object.ts";
-import { listBlockObjects } from "./list-blocks.ts";
-import { OBJECT_RETRIES, OUTAGE_RETRIES } from "./retry-policy.ts";
+import { parseBlockKey, readRejection } from "./read-block.ts";
+import { listBlockObjects, OBJECT_RETRIES, OUTAGE_RETRIES } from "./find-objects.ts";
 
 export interface VerifyDeps {
   readonly objectStore: Pick<ObjectStore, "getRange" | "list">;

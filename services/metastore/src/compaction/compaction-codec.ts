@@ -5,7 +5,7 @@ import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { BlockNote } from "./block-notes.ts";
 import type { Job } from "./job-table.ts";
 import { type Tombstone, TOMBSTONE_CAUSES } from "../block-index/tombstone-records.ts";
-import type { Watermark } from "../block-index/watermarks.ts";
+import type { Watermark } from "../block-index/tombstones.ts";
 
 /**
  * Encodes and decodes the jobs, block notes (quarantined, or to be merged alone), tombstones and

@@ -46,6 +46,13 @@ export interface CompactionSettings {
   readonly deletionKeepMs: number;
 }
 
+/**
+ * Returns how old a tenant's data must be before it is downsampled. The ages are in milliseconds,
+ * and are keyed by the resolution ("5m" or "1h"). A zero or missing entry disables it. The ages
+ * come from the tenant's limits, which may change at run time.
+ */
+export type DownsamplingAges = (tenant: string) => Readonly<Record<string, number>>;
+
 const MIB = 2 ** 20;
 
 export const defaultCompactionSettings: CompactionSettings = {

@@ -11,7 +11,7 @@ import { encodeState, StateDecoder } from "../state/snapshot-codec.ts";
 import { block, START_MS, ulidAt, encodeAddBlocks } from "../../test/support/blocks.ts";
 import { mergedBlocks } from "../../test/support/merged-blocks.ts";
 import { slowDigest } from "../../test/support/slow-digest.ts";
-import type { PollResult } from "../planning/poll.ts";
+import type { PollResult } from "../planning/plan-reports.ts";
 import { applyDecisions, applyPoll, dropsOf, nowAt, pollOf } from "../../test/support/planned-commands.ts";
 import { planReleases } from "../planning/failed-jobs.ts";
 

@@ -6,12 +6,17 @@ import { ELEMENT, ElementHash, type DigestSum } from "../encoding/state-digest.t
 import { assertNever } from "@hearth/errors";
 import type { Deletions } from "../deletions/deletions.ts";
 import { BlockNotes, type BlockNote } from "./block-notes.ts";
-import { rollupSources } from "./rollup-sources.ts";
-import { RollupTable } from "./rollup-table.ts";
-import { JobCounts } from "./job-counts.ts";
-import { isRollupJob, JobTable, levelOf, type CompactionJob, type Job, type JobClaim } from "./job-table.ts";
-import type { OrphanNotes, OrphansNoted } from "./orphans/orphan-notes.ts";
-import { OrphanWatch, type WatchCapture } from "./orphans/orphan-watch.ts";
+import { rollupSources, RollupTable } from "./rollups.ts";
+import {
+  JobCounts,
+  isRollupJob,
+  JobTable,
+  levelOf,
+  type CompactionJob,
+  type Job,
+  type JobClaim,
+} from "./job-table.ts";
+import { type OrphanNotes, type OrphansNoted, OrphanWatch, type WatchCapture } from "./orphan-watch.ts";
 import { Tombstones, type TombstonesCapture } from "../block-index/tombstones.ts";
 import { WaitingBlocks, queueKeyOf } from "./waiting-blocks.ts";
 import type { Decision, DecisionsRecorded, Lease, NewJob } from "./decision.ts";

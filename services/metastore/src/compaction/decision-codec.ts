@@ -12,10 +12,9 @@ import { blockMetaToWire, rollupPeriodOf, kindOfLevel, targetKindOfLevel } from 
 import { isUlid } from "@hearth/runtime";
 import { DROP_CAUSES, type Decision, type Lease, NOTES, WORKS } from "./decision.ts";
 import type { JobClaim, JobBackoff } from "./job-table.ts";
-import { checkWireBlock } from "../block-index/check-wire-block.ts";
+import { checkWireBlock, isTenant } from "../block-index/check-block.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import { TOMBSTONE_CAUSES } from "../block-index/tombstone-records.ts";
-import { isTenant } from "../block-index/check-block.ts";
 
 export function decisionToWire(
   decision: Decision,

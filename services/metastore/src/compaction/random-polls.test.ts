@@ -7,13 +7,12 @@ import { HOUR_MS } from "@hearth/runtime/time-units";
 import { checkCompaction } from "../../test/support/compaction-invariants.ts";
 import type { JobClaim } from "./job-table.ts";
 import { STATE_VERSION, encodeNoteOrphans } from "../state/command-codec.ts";
-import { MetastoreState } from "../state/metastore-state.ts";
+import { MetastoreState, type CommandResult } from "../state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../state/snapshot-codec.ts";
 import { block, dataset, START_MS, ulidAt, encodeAddBlocks } from "../../test/support/blocks.ts";
 import { mergedBlocks, rowsOf } from "../../test/support/merged-blocks.ts";
 import { slowDigest } from "../../test/support/slow-digest.ts";
 import { applyPoll, nowAt, pollOf } from "../../test/support/planned-commands.ts";
-import type { CommandResult } from "../state/command-result.ts";
 import { presumedKind } from "../block-index/block-ref.ts";
 
 const SEEDS = 12;

@@ -6,7 +6,7 @@ import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import { claimOf, isRollupJob, type JobClaim } from "./job-table.ts";
-import { reachOf } from "../deletions/deletion-reach.ts";
+import { reachOf } from "../deletions/deleted-data.ts";
 import { pollResponse } from "../leader/job-broker.ts";
 import { planRollups, ROLLUP_LIMITS, type RollupPlan } from "../planning/due-rollups.ts";
 import { type MetadataQuery, queryLabels, queryMetadata } from "../state/metadata-query.ts";

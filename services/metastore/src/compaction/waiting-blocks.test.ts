@@ -1,7 +1,7 @@
 import { kindOfLevel, SEGMENT } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
-import { WaitingBlocks, type ReadyJob } from "./waiting-blocks.ts";
+import { WaitingBlocks, type ReadyJob, SortedList } from "./waiting-blocks.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import { START_MS, ulidAt } from "../../test/support/blocks.ts";
 
@@ -150,5 +150,20 @@ describe("a queue of waiting blocks", () => {
     waiting.add(a);
     expect([waiting.remove(b), waiting.remove(a), waiting.remove(a)]).toEqual([false, true, false]);
     expect([...waiting.queues()]).toEqual([]);
+  });
+});
+
+const ascending = (a: number, b: number): number => a - b;
+
+describe("a sorted list", () => {
+  it.each([9, 900])("stays sorted when %i items are added, deleted and taken", (count) => {
+    const items = Array.from({ length: count }, (_, n) => (n * 7) % count);
+    const list = new SortedList(ascending);
+    list.add(items.filter((item) => item % 2 === 0));
+    list.add(items.filter((item) => item % 2 === 1));
+    list.delete([-1, ...items.filter((item) => item % 3 === 0)]);
+    const kept = items.filter((item) => item % 3 !== 0).sort(ascending);
+    expect(list.takeLast((item) => item > 4)).toEqual(kept.slice(3));
+    expect(list.items).toEqual([1, 2, 4]);
   });
 });

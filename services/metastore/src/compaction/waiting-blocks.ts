@@ -4,7 +4,6 @@ import { invariant } from "@hearth/errors";
 import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import type { LevelSettings, CompactionSettings } from "./compaction-settings.ts";
-import { SortedList } from "./sorted-list.ts";
 import type { BlockNotes } from "./block-notes.ts";
 
 /** The source blocks for a compaction job that is ready to start. */
@@ -142,6 +141,67 @@ export class WaitingBlocks {
   }
 }
 
+/** Blocks can be merged with each other only if they have the same key. */
+export function queueKeyOf({ tenant, shard, kind }: BlockRef): string {
+  return `${kind.storedLevel}/${shard}/${tenant}`;
+}
+
+/** From this many items on, it is faster to rebuild the list than to handle each. */
+const MANY = 256;
+
+/**
+ * Distinct items in sorted order. Unlike a heap, it can be read in order without being changed, and
+ * can remove any item. An insertion moves the later items, which takes microseconds for the tens of
+ * thousands of items that it is meant for.
+ */
+export class SortedList<Item> {
+  #items: Item[] = [];
+  readonly #compare: (a: Item, b: Item) => number;
+
+  /** @param compare - must return 0 only for an item and itself. */
+  constructor(compare: (a: Item, b: Item) => number) {
+    this.#compare = compare;
+  }
+
+  get items(): readonly Item[] {
+    return this.#items;
+  }
+
+  add(items: readonly Item[]): void {
+    if (items.length >= MANY) this.#items = this.#items.concat(items).sort(this.#compare);
+    else for (const item of items) this.#items.splice(this.#positionOf(item), 0, item);
+  }
+
+  /** Removes those of the given items that are in the list. */
+  delete(items: readonly Item[]): void {
+    if (items.length >= MANY) {
+      const deleted = new Set(items);
+      this.#items = this.#items.filter((item) => !deleted.has(item));
+      return;
+    }
+    for (const item of items) {
+      const position = this.#positionOf(item);
+      if (this.#items[position] === item) this.#items.splice(position, 1);
+    }
+  }
+
+  /** Removes and returns the items at the end of the list for which `test` is true. */
+  takeLast(test: (item: Item) => boolean): Item[] {
+    return this.#items.splice(this.#items.findLastIndex((item) => !test(item)) + 1);
+  }
+
+  #positionOf(item: Item): number {
+    let low = 0;
+    let high = this.#items.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#compare(this.#items[middle]!, item) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
 /** Builds a job from the blocks at the head of a queue. */
 function nextJob(queue: readonly BlockRef[], view: PlanView): NextJob | undefined {
   const [first] = queue;
@@ -171,11 +231,6 @@ function nextJob(queue: readonly BlockRef[], view: PlanView): NextJob | undefine
 
 function oldestFirst({ blocks: [a] }: ReadyJob, { blocks: [b] }: ReadyJob): number {
   return a!.id === b!.id ? 0 : a!.id < b!.id ? -1 : 1;
-}
-
-/** Blocks can be merged with each other only if they have the same key. */
-export function queueKeyOf({ tenant, shard, kind }: BlockRef): string {
-  return `${kind.storedLevel}/${shard}/${tenant}`;
 }
 
 /**

@@ -1,6 +1,6 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { UnavailableError } from "@hearth/errors";
-import { blockMetaToWire } from "@hearth/block";
+import { blockMetaToWire, type BlockMeta } from "@hearth/block";
 import { deletionToWire } from "@hearth/block/deletions";
 import {
   type CompactionJobSchema,
@@ -10,20 +10,23 @@ import {
   PollJobsResponseSchema,
 } from "@hearth/proto/hearth/metastore/v1";
 import { type Clock, Semaphore } from "@hearth/runtime";
-import { withoutLabels } from "../block-index/without-labels.ts";
 import { claimToWire, refToWire } from "../compaction/decision-codec.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
-import type { CommandResult } from "../state/command-result.ts";
-import type { MetastoreState } from "../state/metastore-state.ts";
+import type { CommandResult, MetastoreState } from "../state/metastore-state.ts";
 import type { MetastoreStateMachine } from "../state/metastore-state-machine.ts";
 import type { MetastoreMetrics } from "../metrics/metrics.ts";
 import type { BucketOwnership } from "./ownership/bucket-ownership.ts";
 import type { ReplicatedLog } from "@hearth/raft-node";
-import { type Poll, type PollResult, validatePoll } from "../planning/poll.ts";
+import {
+  type Poll,
+  type PollResult,
+  validatePoll,
+  planReports,
+  pollResult,
+} from "../planning/plan-reports.ts";
 import { JobScheduler } from "../planning/job-scheduler.ts";
-import { planReports, pollResult } from "../planning/plan-reports.ts";
-import { rollupSources } from "../compaction/rollup-sources.ts";
+import { rollupSources } from "../compaction/rollups.ts";
 import { replacementsOf } from "../planning/removals.ts";
 
 export interface JobBrokerDeps {
@@ -142,15 +145,6 @@ export class JobBroker {
 }
 
 /**
- * Builds a response that rejects all of a worker's reports and revokes all of its jobs. This makes
- * the worker stop removing objects from the bucket.
- */
-function revokeAll({ held, reports }: Poll): PollResult {
-  const reason = "the bucket belongs to another metastore";
-  return { ...NOTHING, revoked: held, rejections: reports.map(({ claim }) => ({ claim, reason })) };
-}
-
-/**
  * Looks up the details of the assigned jobs. Omits jobs that have ended or were reassigned since
  * the poll was applied.
  */
@@ -202,4 +196,20 @@ export function pollResponse(
     rejections: rejections.map(({ claim, reason }) => ({ claim: claimToWire(claim), reason })),
     leaseMs: BigInt(leaseMs),
   });
+}
+
+const NONE: readonly never[] = [];
+
+/** Labels are most of the metadata, and merges and queries take them from the block itself. */
+export function withoutLabels(block: BlockMeta): BlockMeta {
+  return { ...block, datasets: block.datasets.map((dataset) => ({ ...dataset, labelSets: NONE })) };
+}
+
+/**
+ * Builds a response that rejects all of a worker's reports and revokes all of its jobs. This makes
+ * the worker stop removing objects from the bucket.
+ */
+function revokeAll({ held, reports }: Poll): PollResult {
+  const reason = "the bucket belongs to another metastore";
+  return { ...NOTHING, revoked: held, rejections: reports.map(({ claim }) => ({ claim, reason })) };
 }

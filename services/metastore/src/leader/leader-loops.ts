@@ -5,10 +5,13 @@ import type { MetastoreSettings } from "../config.ts";
 import type { MetastoreMetrics } from "../metrics/metrics.ts";
 import type { StateReader } from "../state-reader.ts";
 import type { MetastoreStateMachine } from "../state/metastore-state-machine.ts";
-import { sweepUntil } from "./orphans/sweep-loop.ts";
+import { sweepUntil } from "./sweep-orphans.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
-import { expireDebugInfoUntil, type DebugInfoRetentionDeps } from "./retention/debug-info-retention.ts";
-import { expireTenantObjectsUntil } from "./retention/tenant-object-retention.ts";
+import {
+  expireDebugInfoUntil,
+  type DebugInfoRetentionDeps,
+  expireTenantObjectsUntil,
+} from "./retention/tenant-object-retention.ts";
 import { BACKLOG_INTERVAL_MS, type PastDayDeps, planPastDays } from "./past-day-planner.ts";
 import type { Cutoffs } from "./retention/cutoffs.ts";
 import { type HealingDeps, heal } from "./healing.ts";

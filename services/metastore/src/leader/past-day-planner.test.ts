@@ -14,7 +14,7 @@ import {
 import { block, START_MS, ulidAt, encodeAddBlocks } from "../../test/support/blocks.ts";
 import { applyDecisions } from "../../test/support/planned-commands.ts";
 import type { Decision } from "../compaction/decision.ts";
-import type { DownsamplingAges } from "../compaction/past-day-plan.ts";
+import type { DownsamplingAges } from "../compaction/compaction-settings.ts";
 
 const LIMITS = { maxDatasetBytes: 1_000, maxBlockBytes: 2_000, minBlocks: 4 };
 const { signal } = new AbortController();

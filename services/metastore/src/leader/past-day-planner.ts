@@ -3,8 +3,7 @@ import { DAY_MS } from "@hearth/runtime/time-units";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Cutoffs } from "./retention/cutoffs.ts";
-import { planPastDayJobs } from "../planning/past-day-jobs.ts";
-import type { DailyRule, DownsamplingCutoff } from "../compaction/past-day-plan.ts";
+import { planPastDayJobs, type DailyRule, type DownsamplingCutoff } from "../planning/past-day-jobs.ts";
 
 export interface PastDayDeps {
   readonly proposer: Pick<CommandProposer, "now" | "record">;

@@ -7,8 +7,7 @@ import { BlockNotes } from "../compaction/block-notes.ts";
 import { JobTable } from "../compaction/job-table.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
-import { duePastDayJobs } from "./past-day-jobs.ts";
-import type { PastDayPlan } from "../compaction/past-day-plan.ts";
+import { duePastDayJobs, type PastDayPlan } from "./past-day-jobs.ts";
 
 const random = seededRandom(5);
 const RULE = {

@@ -12,7 +12,7 @@ import type { Partition } from "../block-index/partition.ts";
 import { findRows } from "../block-index/found-rows.ts";
 import type { Decision } from "../compaction/decision.ts";
 import { isRollupJob } from "../compaction/job-table.ts";
-import { rollupSources } from "../compaction/rollup-sources.ts";
+import { rollupSources } from "../compaction/rollups.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 
 export interface RollupPlan {

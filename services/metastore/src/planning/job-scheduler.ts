@@ -3,7 +3,7 @@ import type { Decision, Lease, NewJob } from "../compaction/decision.ts";
 import { type Job, claimOf, isRollupJob, isPastDayJob } from "../compaction/job-table.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Now } from "../block-index/now.ts";
-import type { Poll } from "./poll.ts";
+import type { Poll } from "./plan-reports.ts";
 import { type ReadyJob, planView } from "../compaction/waiting-blocks.ts";
 import { dueRemovals } from "./removals.ts";
 import { dueRewrites } from "./rewrites.ts";

@@ -6,8 +6,7 @@ import { BlockNotes } from "../compaction/block-notes.ts";
 import { JobTable } from "../compaction/job-table.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
-import { duePastDayJobs } from "./past-day-jobs.ts";
-import type { DownsamplingCutoff, PastDayPlan } from "../compaction/past-day-plan.ts";
+import { duePastDayJobs, type DownsamplingCutoff, type PastDayPlan } from "./past-day-jobs.ts";
 
 const [FIVE_MINUTES, ONE_HOUR] = [DOWNSAMPLED_KINDS[0]!, DOWNSAMPLED_KINDS[1]!];
 const random = seededRandom(2);

@@ -5,23 +5,81 @@
  * Once a day is old enough to be downsampled, its blocks are grouped by tenant, shard and kind, and
  * each group is packed into as few jobs as possible. Each job sums its sources into one block of
  * the coarsest resolution that is due. Otherwise, daily compaction merges the day's small blocks
- * into larger ones, with their rows unchanged.
+ * into larger ones, with their rows unchanged, so that queries over weeks open fewer objects.
  *
  * Late data is downsampled by a separate job, whose output is not merged with the earlier ones. A
  * day can therefore have several blocks of one resolution.
  */
-import { dayOf, compareKinds, DAILY, isBelowMaxLevel, type BlockKind } from "@hearth/block";
+import {
+  type DownsampledKind,
+  dayOf,
+  compareKinds,
+  DAILY,
+  isBelowMaxLevel,
+  type BlockKind,
+  MAX_LEVEL,
+} from "@hearth/block";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import type { Partition } from "../block-index/partition.ts";
-import { dailyGroups, isDueForDaily } from "./daily-compaction.ts";
 import type { BlockNotes } from "../compaction/block-notes.ts";
 import { isPastDayJob, type JobTable } from "../compaction/job-table.ts";
 import type { ReadyJob } from "../compaction/waiting-blocks.ts";
 import type { Decision } from "../compaction/decision.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
-import type { DailyRule, DownsamplingCutoff, PastDayPlan } from "../compaction/past-day-plan.ts";
+
+/** Specifies which days of a tenant's data are old enough to be downsampled to a resolution. */
+export interface DownsamplingCutoff {
+  readonly tenant: string;
+  readonly kind: DownsampledKind;
+  /**
+   * The cutoff in Unix milliseconds. A day's data is ready if the day ended at or
+   * before this time.
+   */
+  readonly beforeMs: number;
+}
+
+/**
+ * Specifies which past days to compact or downsample, and sets limits on the resulting jobs.
+ */
+export interface PastDayPlan {
+  readonly cutoffs: readonly DownsamplingCutoff[];
+  /** Maximum number of unfinished past-day jobs. */
+  readonly maxJobs: number;
+  /** The maximum number of source blocks per job. */
+  readonly maxBlocks: number;
+  /**
+   * The maximum total size of a job's source blocks. If a single block is larger than this, it gets
+   * a job of its own.
+   */
+  readonly maxBytes: number;
+  /** Without this, there is no daily compaction. */
+  readonly daily?: DailyRule;
+}
+
+/**
+ * Decides which small blocks of past days daily compaction merges into larger ones. The same
+ * rule applies to all tenants.
+ */
+export interface DailyRule {
+  /**
+   * A day is eligible if it ended after `sinceMs` and no later than `beforeMs`. Both times are in
+   * Unix milliseconds.
+   */
+  readonly sinceMs: number;
+  readonly beforeMs: number;
+  /**
+   * The maximum stored size of any one service's data, summed over a job's source blocks. We limit
+   * this size because even a query for a small part of the day has to read the service's whole
+   * dataset.
+   */
+  readonly maxDatasetBytes: number;
+  /** The maximum size of a source block. Larger blocks are left out of daily compaction. */
+  readonly maxBlockBytes: number;
+  /** The minimum number of source blocks per job. */
+  readonly minBlocks: number;
+}
 
 /** The metastore state that is needed to plan past-day jobs. */
 export interface PastDayView {
@@ -81,6 +139,36 @@ export function duePastDayJobs(
     }
   }
   return { due, isComplete: true };
+}
+
+/** Tracks the total stored size of each service's datasets. */
+class DatasetSizes {
+  readonly #bytes = new Map<string, number>();
+  totalBytes = 0;
+
+  add(service: string, sizeBytes: number): void {
+    this.#bytes.set(service, (this.#bytes.get(service) ?? 0) + sizeBytes);
+    this.totalBytes += sizeBytes;
+  }
+
+  addAll(others: DatasetSizes): void {
+    for (const [service, sizeBytes] of others.#bytes) this.add(service, sizeBytes);
+  }
+
+  get largestBytes(): number {
+    return Math.max(0, ...this.#bytes.values());
+  }
+
+  /**
+   * Returns how large the largest dataset would be if `others` were added to these sizes. Only the
+   * services in `others` are considered, and neither object is modified.
+   */
+  largestWith(others: DatasetSizes): number {
+    let largest = 0;
+    for (const [service, sizeBytes] of others.#bytes)
+      largest = Math.max(largest, sizeBytes + (this.#bytes.get(service) ?? 0));
+    return largest;
+  }
 }
 
 /** Returns how many more past-day jobs there may be. Jobs with a backoff don't count. */
@@ -197,4 +285,51 @@ function* downsamplingGroups(
 function compareGroups(a: DueGroup, b: DueGroup): number {
   if (a.tenant !== b.tenant) return a.tenant < b.tenant ? -1 : 1;
   return a.day - b.day || a.shard - b.shard || compareKinds(a.kind, b.kind);
+}
+
+/** Returns whether a block is eligible, based on its kind, size and day. */
+function isDueForDaily(
+  { kind, sizeBytes }: BlockRef,
+  dayEndMs: number,
+  { sinceMs, beforeMs, maxBlockBytes }: DailyRule,
+): boolean {
+  const isFullyMerged = kind.type === "merged" && kind.level === MAX_LEVEL;
+  return isFullyMerged && sizeBytes <= maxBlockBytes && dayEndMs > sinceMs && dayEndMs <= beforeMs;
+}
+
+/**
+ * Splits blocks into groups. Each group becomes one job, which merges the blocks without
+ * changing their rows.
+ *
+ * @param blocks - blocks from a single tenant, shard and day, sorted by ID.
+ */
+function* dailyGroups(
+  blocks: readonly BlockRef[],
+  { index, notes }: { readonly index: BlockIndex; readonly notes: BlockNotes },
+  { maxBlocks, maxBytes, daily }: PastDayPlan,
+): Generator<readonly BlockRef[]> {
+  const { maxDatasetBytes, minBlocks } = daily!;
+  if (blocks.length < minBlocks) return;
+  let batch: BlockRef[] = [];
+  let sizes = new DatasetSizes();
+  for (const block of blocks) {
+    // Skip blocks that must be compacted alone because of an earlier failure. Also skip blocks that
+    // exceed the size limits on their own.
+    if (notes.isSolo(block.id)) continue;
+    const own = new DatasetSizes();
+    for (const { service, sizeBytes } of index.get(block.id)?.datasets ?? []) own.add(service, sizeBytes);
+    if (own.largestBytes > maxDatasetBytes || own.totalBytes > maxBytes) continue;
+    const isFull =
+      batch.length === maxBlocks ||
+      sizes.totalBytes + own.totalBytes > maxBytes ||
+      sizes.largestWith(own) > maxDatasetBytes;
+    if (isFull) {
+      if (batch.length >= minBlocks) yield batch;
+      batch = [];
+      sizes = new DatasetSizes();
+    }
+    batch.push(block);
+    sizes.addAll(own);
+  }
+  if (batch.length >= minBlocks) yield batch;
 }

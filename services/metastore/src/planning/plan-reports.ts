@@ -3,22 +3,28 @@
  * reported. `JobScheduler` then plans the second on the new state, so that the output of a job can
  * go straight into the next one.
  */
-import { create } from "@bufbuild/protobuf";
-import type { BlockMeta } from "@hearth/block";
-import { assertNever } from "@hearth/errors";
-import { FailureClass, type JobCompacted, JobFailedSchema } from "@hearth/proto/hearth/metastore/v1";
-import { checkWireBlock } from "../block-index/check-wire-block.ts";
+import { expectKnownFormat, type BlockMeta } from "@hearth/block";
+import { InvalidArgumentError, assertNever } from "@hearth/errors";
 import {
+  type JobReport as WireReport,
+  type PollJobsRequest,
+  FailureClass,
+  type JobCompacted,
+  JobFailedSchema,
+} from "@hearth/proto/hearth/metastore/v1";
+import type { CompactionSettings } from "../compaction/compaction-settings.ts";
+import { claimFromWire } from "../compaction/decision-codec.ts";
+import {
+  type JobClaim,
   type CompactionJob,
   type Job,
-  type JobClaim,
   claimOf,
   isRollupJob,
 } from "../compaction/job-table.ts";
-import type { CompactionSettings } from "../compaction/compaction-settings.ts";
+import { create } from "@bufbuild/protobuf";
+import { checkWireBlock } from "../block-index/check-block.ts";
 import type { Decision, DecisionsRecorded } from "../compaction/decision.ts";
 import { JOB_LOST } from "../compaction/compaction.ts";
-import type { JobOutcome, JobReport, Poll, PollResult } from "./poll.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
 import type { Now } from "../block-index/now.ts";
 import { planFailedRemoval, planRepair } from "./removals.ts";
@@ -26,6 +32,54 @@ import { coveredBlocks } from "./rewrites.ts";
 import { outputsRejection, rollupRejection } from "./check-outputs.ts";
 import { planFailure, releaseJob, withLoggedReasons } from "./failed-jobs.ts";
 import { isFutureRange } from "../deletions/deletion-range.ts";
+
+const MAX_NAME_LENGTH = 256;
+/** One poll gets no more jobs than this, so that the IDs of their blocks fit into a command. */
+const MAX_JOBS = 200;
+
+/** A worker's validated `PollJobsRequest`, with job numbers and fencing tokens as `number`s. */
+export interface Poll extends Readonly<Pick<PollJobsRequest, "worker" | "jobCapacity" | "jobMemoryBytes">> {
+  readonly held: readonly JobClaim[];
+  readonly reports: readonly JobReport[];
+  readonly settings: CompactionSettings;
+}
+
+export interface JobReport {
+  readonly claim: JobClaim;
+  readonly outcome: JobOutcome;
+}
+
+export type JobOutcome = Exclude<WireReport["outcome"], { case: undefined }>;
+
+/** The response to a poll. */
+export interface PollResult {
+  /**
+   * The jobs that are assigned to the worker but were not listed in its poll. These are either new
+   * assignments or earlier assignments that the worker missed because a response was lost.
+   */
+  readonly assigned: readonly JobClaim[];
+  /** The jobs that the worker listed in its poll even though it no longer holds their leases. */
+  readonly revoked: readonly JobClaim[];
+  /** The job reports that were rejected, each with the reason. */
+  readonly rejections: readonly { readonly claim: JobClaim; readonly reason: string }[];
+}
+
+/**
+ * @throws {InvalidArgumentError} if the poll is invalid.
+ * @throws {UnsupportedVersionError} if an output has a format that this build cannot read.
+ */
+export function validatePoll(request: PollJobsRequest, settings: CompactionSettings): Poll {
+  if (request.worker === "" || request.worker.length > MAX_NAME_LENGTH)
+    throw new InvalidArgumentError(`worker must not be empty, or longer than ${MAX_NAME_LENGTH} characters`);
+  const reports = request.reports.map(({ claim, outcome }) => {
+    if (outcome.case === undefined) throw new InvalidArgumentError("a report has no outcome");
+    // Reject an unknown format here. `planReports` would count it as a failure of the sources.
+    if (outcome.case === "compacted") outcome.value.outputs.forEach(expectKnownFormat);
+    return { claim: claimFromWire(claim), outcome };
+  });
+  const jobCapacity = Math.min(request.jobCapacity, MAX_JOBS);
+  return { ...request, jobCapacity, held: request.held.map(claimFromWire), reports, settings };
+}
 
 export const DISCARDED = "an output has been discarded: the job must be repeated";
 

@@ -1,7 +1,7 @@
 import { compareKinds } from "@hearth/block";
 import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef } from "../block-index/block-ref.ts";
-import type { AffectedBlock, AffectedBlocks } from "../deletions/affected-blocks.ts";
+import type { AffectedBlock, AffectedBlocks } from "../deletions/deletion-scopes.ts";
 import type { JobTable } from "../compaction/job-table.ts";
 import type { BlockNotes } from "../compaction/block-notes.ts";
 

@@ -4,7 +4,7 @@ import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import type { CompactionJob, JobClaim } from "../compaction/job-table.ts";
-import { deletionsOf } from "../state/deletion-status.ts";
+import { deletionsOf } from "../rpc/deletion-service.ts";
 import { block, dataset, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
 import { mergedBlocks } from "../../test/support/merged-blocks.ts";

@@ -13,11 +13,11 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { type Clock, isUlid } from "@hearth/runtime";
-import { packedBlockId } from "../block-index/check-wire-block.ts";
+import { packedBlockId } from "../block-index/check-block.ts";
 import type { BlockRegistry } from "../leader/proposals/block-registry.ts";
 import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { BucketOwnership } from "../leader/ownership/bucket-ownership.ts";
-import type { CatchUpProgress } from "../recovery/catch-up/catch-up.ts";
+import type { CatchUpProgress } from "../recovery/catch-up.ts";
 import type { Rebuilds } from "../recovery/rebuild/rebuilds.ts";
 import { refToWire } from "../compaction/decision-codec.ts";
 import type { Reader } from "../state-reader.ts";

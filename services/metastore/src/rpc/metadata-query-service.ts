@@ -12,19 +12,24 @@ import {
   type LabelSet,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { type Stepwise, KeyedSemaphore, scaledLimit, type Clock, TimeSlicer } from "@hearth/runtime";
+import {
+  type Stepwise,
+  KeyedSemaphore,
+  scaledLimit,
+  type Clock,
+  TimeSlicer,
+  FairQueue,
+} from "@hearth/runtime";
 import { fairnessKeyOf } from "@hearth/tenancy";
 import {
   type LabelPredicate,
   queryLabels,
   queryMetadata,
   type MetadataQuery,
+  type MatchingBlock,
 } from "../state/metadata-query.ts";
 import type { Reader } from "../state-reader.ts";
-import { blocksResponse } from "./metadata-queries/blocks-response.ts";
-import type { SegmentReads } from "./metadata-queries/segment-reads.ts";
-import { QueryScheduler } from "./metadata-queries/query-scheduler.ts";
-import { WireBlocks } from "./metadata-queries/wire-blocks.ts";
+import { blocksResponse, WireBlocks } from "./blocks-response.ts";
 
 /** The fields common to `queryMetadata` and `queryMetadataLabels` requests. */
 interface WireQuery {
@@ -111,6 +116,52 @@ export function metadataQueryService(deps: {
       });
     },
   });
+}
+
+/** From this many segments on, the requests to the bucket dominate the time of a query. */
+const MANY_SEGMENTS = 20;
+const REPORT_INTERVAL_MS = 10_000;
+
+/** Notices queries that have to read many segments, and reports them at a limited rate. */
+export class SegmentReads {
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #report: () => void;
+  #nextReportMs = -Infinity;
+
+  constructor(clock: Pick<Clock, "monotonicMs">, report: () => void) {
+    this.#clock = clock;
+    this.#report = report;
+  }
+
+  /** Takes note of the blocks that one query is about to read. */
+  note(blocks: readonly Pick<MatchingBlock, "kind">[]): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs < this.#nextReportMs) return;
+    if (blocks.filter(({ kind }) => kind.type === "segment").length < MANY_SEGMENTS) return;
+    this.#nextReportMs = nowMs + REPORT_INTERVAL_MS;
+    this.#report();
+  }
+}
+
+/**
+ * Starts or resumes at most one expensive call per iteration of the event loop, so that other work
+ * can run in between. It serves the tenants in round-robin order.
+ */
+export class QueryScheduler {
+  readonly #waiting = new FairQueue<{ readonly fairnessKey: string; readonly begin: () => void }>();
+
+  /** Joins the tenant's queue, and resolves when the caller may run. */
+  wait(tenant: string): Promise<void> {
+    if (this.#waiting.isEmpty) this.#plan();
+    return new Promise((begin) => this.#waiting.add({ fairnessKey: tenant, begin }));
+  }
+
+  #plan(): void {
+    setImmediate(() => {
+      this.#waiting.take()?.begin();
+      if (!this.#waiting.isEmpty) this.#plan();
+    });
+  }
 }
 
 /**

@@ -10,9 +10,9 @@ import {
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { type Clock, TimeSlicer } from "@hearth/runtime";
 import type { DeletionRegistry } from "../leader/proposals/deletion-registry.ts";
-import { visibleStats } from "../deletions/visible-data.ts";
+import { visibleStats } from "../deletions/deleted-data.ts";
 import type { Reader } from "../state-reader.ts";
-import { indexUsage } from "../block-index/index-usage.ts";
+import { indexUsage } from "../block-index/tenant-usage.ts";
 import { DELETION_LIMITS } from "../deletions/deletion.ts";
 
 const STATES = { new: NamesState.NEW, known: NamesState.KNOWN, overgrown: NamesState.OVERGROWN };

@@ -10,12 +10,12 @@ import {
   RequestDeletionCommandSchema,
   type Command,
 } from "@hearth/proto/hearth/metastore/v1";
-import { orphanNotesFromWire, type OrphanNotes } from "../compaction/orphans/orphan-notes.ts";
+import { orphanNotesFromWire, type OrphanNotes } from "../compaction/orphan-watch.ts";
 import type { DeletionRequest } from "../deletions/deletion.ts";
-import { requestFromWire, requestToWire } from "../deletions/request-codec.ts";
+import { requestFromWire, requestToWire } from "../deletions/deletion-codec.ts";
 import { OWNER_ID, type BucketOwnerClaim } from "./owner-claim.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
-import { checkPackedBlock, type CheckedBlock } from "../block-index/check-wire-block.ts";
+import { checkPackedBlock, type CheckedBlock } from "../block-index/check-block.ts";
 import type { Decision } from "../compaction/decision.ts";
 import { decisionFromWire, decisionToWire } from "../compaction/decision-codec.ts";
 

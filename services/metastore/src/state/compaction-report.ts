@@ -4,10 +4,9 @@ import type { BlockRef } from "../block-index/block-ref.ts";
 import type { MetastoreState } from "./metastore-state.ts";
 import type { TenantStats } from "../block-index/block-index.ts";
 import type { Compaction } from "../compaction/compaction.ts";
-import type { CompactionSettings } from "../compaction/compaction-settings.ts";
+import type { CompactionSettings, DownsamplingAges } from "../compaction/compaction-settings.ts";
 import type { Job } from "../compaction/job-table.ts";
 import { planView } from "../compaction/waiting-blocks.ts";
-import type { DownsamplingAges } from "../compaction/past-day-plan.ts";
 
 /**
  * The maximum number of jobs or quarantined blocks listed in a report. Longer lists are truncated

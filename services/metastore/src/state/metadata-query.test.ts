@@ -4,7 +4,7 @@ import { type BlockMeta, type DatasetMeta, kindOfLevel } from "@hearth/block";
 import { compareLabels, type Labels, parseSelector } from "@hearth/labels";
 import { atOnce, seededRandom } from "@hearth/runtime";
 import { BlockIndex, PARTITION_MS } from "../block-index/block-index.ts";
-import { withoutLabels } from "../block-index/without-labels.ts";
+import { withoutLabels } from "../leader/job-broker.ts";
 import { queryLabels, queryMetadata, type MetadataQuery } from "./metadata-query.ts";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "../../test/support/blocks.ts";
 import { noDeletions } from "../../test/support/deletions.ts";

@@ -6,7 +6,7 @@ import { scaledLimit, type Stepwise } from "@hearth/runtime";
 import type { DatasetVisitor } from "../block-index/block-record.ts";
 import type { Deletion } from "../deletions/deletion.ts";
 import { type DeletionScopes, DescriptorScopes } from "../deletions/deletion-scopes.ts";
-import { datasetScope } from "../deletions/visible-data.ts";
+import { datasetScope } from "../deletions/deleted-data.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Partition, SearchRange } from "../block-index/partition.ts";
 import { findRows, type ShardRows } from "../block-index/found-rows.ts";

@@ -1,8 +1,7 @@
 import { FailedPreconditionError, UnsupportedVersionError } from "@hearth/errors";
 import { IndexLimit } from "../block-index/index-limit.ts";
 import { STATE_VERSIONS } from "./command-codec.ts";
-import type { CommandResult } from "./command-result.ts";
-import { MetastoreState } from "./metastore-state.ts";
+import { type CommandResult, MetastoreState } from "./metastore-state.ts";
 import { encodeState, StateDecoder } from "./snapshot-codec.ts";
 import type { Outcome, StateMachine, StateRestore } from "@hearth/raft-node";
 

@@ -1,19 +1,44 @@
-import { assertNever } from "@hearth/errors";
+import type { OrphansNoted } from "../compaction/orphan-watch.ts";
+import { type BucketOwnerClaim, applyClaim, hashClaim, isClaim, NO_CLAIM } from "./owner-claim.ts";
+import { type RequestOutcome, Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
+import type { DecisionsRecorded } from "../compaction/decision.ts";
 import {
+  type RejectionReason,
   Compaction,
   type CompactionCapture,
   STALE_LOOKUP,
-  type RejectionReason,
 } from "../compaction/compaction.ts";
-import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
-import { applyClaim, hashClaim, isClaim, NO_CLAIM, type BucketOwnerClaim } from "./owner-claim.ts";
+import { assertNever } from "@hearth/errors";
 import { BlockIndex } from "../block-index/block-index.ts";
 import type { NewBlock } from "../block-index/block-record.ts";
 import { decodeCommand, type DecodedCommand } from "./command-codec.ts";
-import type { BlockRejection, CommandResult } from "./command-result.ts";
 import type { PartitionCapture } from "../block-index/partition.ts";
 import { DigestSum, ELEMENT, ElementHash } from "../encoding/state-digest.ts";
 import type { Now } from "../block-index/now.ts";
+
+/** The result of applying a command. It is the same on every node. */
+export type CommandResult =
+  | { readonly type: "blocks-added"; readonly rejections: readonly BlockRejection[] }
+  | ({ readonly type: "decisions-recorded" } & DecisionsRecorded)
+  | ({ readonly type: "orphans-noted" } & OrphansNoted)
+  /** A claim on the bucket was processed. `claim` is the ownership claim that is now in force. */
+  | { readonly type: "bucket-claimed"; readonly claim: BucketOwnerClaim }
+  | Exclude<RequestOutcome, { type: "rejected" }>
+  /** The command is invalid; nothing was changed. */
+  | { readonly type: "rejected"; readonly reason: string }
+  /**
+   * The command has a state machine version that this node does not support. Nothing was
+   * changed, and this node must not apply any later command.
+   */
+  | { readonly type: "unsupported"; readonly version: number };
+
+export interface BlockRejection extends RejectionReason {
+  /**
+   * The ID of the rejected block, exactly as it was submitted. It is not necessarily a valid block
+   * ID.
+   */
+  readonly block: string;
+}
 
 /**
  * A point-in-time view of the state. It can safely be encoded while further commands are being

@@ -1,3 +1,8 @@
+/**
+ * Encodes the metastore's state as a sequence of snapshot frames. Each frame consists of a type
+ * code followed by items of that type. The decoder does not care how items are split across frames.
+ * Encoding is deterministic, so nodes can compare their states by hashing the frames.
+ */
 import { DataLossError, UnsupportedVersionError } from "@hearth/errors";
 import {
   decodeJob,
@@ -10,8 +15,7 @@ import {
   tombstoneEncoder,
 } from "../compaction/compaction-codec.ts";
 import { Compaction, type CompactionCapture } from "../compaction/compaction.ts";
-import { decodeCandidate, encodeCandidate } from "../compaction/orphans/orphan-codec.ts";
-import type { WatchCapture } from "../compaction/orphans/orphan-watch.ts";
+import { decodeCandidate, encodeCandidate, type WatchCapture } from "../compaction/orphan-watch.ts";
 import { decodeDeletion, encodeDeletion } from "../deletions/deletion-codec.ts";
 import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
 import { decodeClaim, encodeClaim, isClaim, type BucketOwnerClaim } from "./owner-claim.ts";
@@ -19,13 +23,16 @@ import { BlockIndex } from "../block-index/block-index.ts";
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import { MetastoreState, type StateCapture } from "./metastore-state.ts";
 import type { Partition, PartitionCapture } from "../block-index/partition.ts";
-import { nameDecoder, NameEncoder } from "./name-codec.ts";
-
-/**
- * Encodes the metastore's state as a sequence of snapshot frames. Each frame consists of a type
- * code followed by items of that type. The decoder does not care how items are split across frames.
- * Encoding is deterministic, so nodes can compare their states by hashing the frames.
- */
+import { parseTemplate } from "@hearth/block";
+import type { DescriptorReader } from "../block-index/block-record.ts";
+import {
+  type SharedDescriptor,
+  type SharedNames,
+  type SharedType,
+  type TypeList,
+  typeText,
+} from "../block-index/shared-names.ts";
+import { known } from "../block-index/vocabulary.ts";
 
 /** The version of this encoding. A number is never reused. */
 const FORMAT = 4;
@@ -215,6 +222,28 @@ export class StateDecoder {
   }
 }
 
+/**
+ * A snapshot numbers dataset descriptors (a tenant, a service and a list of profile types), those
+ * lists and the types in the order in which its rows first use them. The first use of a number is
+ * followed by what it stands for. So each name is written once, and the bytes do not depend on
+ * blocks that have been removed.
+ */
+class NameEncoder {
+  readonly #descriptors = new Map<SharedDescriptor, number>();
+  readonly #lists = new Map<TypeList, number>();
+  readonly #types = new Map<SharedType, number>();
+
+  readonly writeDescriptor = (descriptor: SharedDescriptor, out: ByteWriter): void => {
+    if (!writeNumber(this.#descriptors, descriptor, out)) return;
+    out.string(descriptor.tenant);
+    out.string(descriptor.service);
+    if (!writeNumber(this.#lists, descriptor.list, out)) return;
+    out.integer(descriptor.list.types.length);
+    for (const type of descriptor.list.types)
+      if (writeNumber(this.#types, type, out)) out.string(typeText(type.labels));
+  };
+}
+
 function* contentFrames(capture: StateCapture): Generator<Uint8Array> {
   yield* frames(FRAME.head, [capture], (head, out) => {
     out.integer(FORMAT);
@@ -300,4 +329,31 @@ function stampBytes(stampNanos: bigint): Uint8Array {
 
 function stampOf(bytes: Uint8Array): bigint {
   return new DataView(bytes.buffer, bytes.byteOffset, 8).getBigInt64(0);
+}
+
+/** Returns a reader for what one {@link NameEncoder} has written. */
+function nameDecoder(names: SharedNames): DescriptorReader {
+  const type = numbered((bytes) => names.type(known(parseTemplate(bytes.string()).sets[0])));
+  const list = numbered((bytes) => names.list(Array.from({ length: bytes.integer() }, () => type(bytes))));
+  return numbered((bytes) =>
+    names.descriptor({ tenant: bytes.string(), service: bytes.string() }, list(bytes)),
+  );
+}
+
+/** Writes the number of a value, and returns whether this is its first use. */
+function writeNumber<T>(numbers: Map<T, number>, value: T, out: ByteWriter): boolean {
+  const number = numbers.get(value);
+  out.integer(number ?? numbers.size);
+  if (number === undefined) numbers.set(value, numbers.size);
+  return number === undefined;
+}
+
+/** Returns a reader of numbers, which calls `define` at the first use of each. */
+function numbered<T>(define: (bytes: ByteReader) => T): (bytes: ByteReader) => T {
+  const values: T[] = [];
+  return (bytes) => {
+    const number = bytes.integer();
+    if (number === values.length) values.push(define(bytes));
+    return known(values[number]);
+  };
 }

@@ -13,7 +13,7 @@ import { TOMBSTONE_CAUSES } from "../../src/block-index/tombstone-records.ts";
 import { type Decision, DROP_CAUSES, type NewJob, NOTES } from "../../src/compaction/decision.ts";
 import { claimOf, type JobClaim } from "../../src/compaction/job-table.ts";
 import { encodeClaimBucket, encodeNoteOrphans, STATE_VERSION } from "../../src/state/command-codec.ts";
-import type { CommandResult } from "../../src/state/command-result.ts";
+import type { CommandResult } from "../../src/state/metastore-state.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
 import { DeletingState } from "../support/deleting-state.ts";
 import { mergedBlocks } from "../support/merged-blocks.ts";

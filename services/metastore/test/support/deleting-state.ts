@@ -15,8 +15,7 @@ import {
   encodeRequestDeletion,
   STATE_VERSION,
 } from "../../src/state/command-codec.ts";
-import type { CommandResult } from "../../src/state/command-result.ts";
-import { MetastoreState } from "../../src/state/metastore-state.ts";
+import { type CommandResult, MetastoreState } from "../../src/state/metastore-state.ts";
 import { encodeState, StateDecoder } from "../../src/state/snapshot-codec.ts";
 import { queryLabels, queryMetadata } from "../../src/state/metadata-query.ts";
 import { START_MS } from "./blocks.ts";
@@ -24,7 +23,7 @@ import { deletionRequest } from "./deletions.ts";
 import { type AppliedPoll, applyDecisions, applyPoll, dropsOf, pollOf } from "./planned-commands.ts";
 import type { Now } from "../../src/block-index/now.ts";
 import type { Decision, DecisionsRecorded } from "../../src/compaction/decision.ts";
-import { envelopeAt } from "../../src/leader/proposals/leader-clock.ts";
+import { envelopeAt } from "../../src/leader/proposals/command-proposer.ts";
 import { planRollups, type RollupPlan } from "../../src/planning/due-rollups.ts";
 import { planPastDayJobs } from "../../src/planning/past-day-jobs.ts";
 import { expiredBlocks } from "../../src/planning/expiry.ts";

@@ -5,7 +5,7 @@ import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { hashOfState } from "./hash-of-state.ts";
 import { seededRandom, type Random } from "@hearth/runtime";
 import { block, CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "./blocks.ts";
-import { envelopeAt } from "../../src/leader/proposals/leader-clock.ts";
+import { envelopeAt } from "../../src/leader/proposals/command-proposer.ts";
 import { checkCompaction } from "./compaction-invariants.ts";
 import { arbitraryDecision } from "./fuzz-decisions.ts";
 

@@ -3,10 +3,15 @@ import { PollJobsRequestSchema } from "@hearth/proto/hearth/metastore/v1";
 import type { Now } from "../../src/block-index/now.ts";
 import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
 import type { Decision, DecisionsRecorded, DropCause } from "../../src/compaction/decision.ts";
-import { envelopeAt } from "../../src/leader/proposals/leader-clock.ts";
+import { envelopeAt } from "../../src/leader/proposals/command-proposer.ts";
 import { JobScheduler } from "../../src/planning/job-scheduler.ts";
-import { planReports, pollResult } from "../../src/planning/plan-reports.ts";
-import { type Poll, type PollResult, validatePoll } from "../../src/planning/poll.ts";
+import {
+  planReports,
+  pollResult,
+  type Poll,
+  type PollResult,
+  validatePoll,
+} from "../../src/planning/plan-reports.ts";
 import { encodeDecisions, STATE_VERSION } from "../../src/state/command-codec.ts";
 import type { MetastoreState } from "../../src/state/metastore-state.ts";
 

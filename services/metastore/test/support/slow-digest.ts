@@ -1,9 +1,8 @@
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import { hashNote } from "../../src/compaction/block-notes.ts";
 import { hashJob } from "../../src/compaction/job-table.ts";
-import { hashTombstone } from "../../src/block-index/tombstones.ts";
-import { hashWatermark } from "../../src/block-index/watermarks.ts";
-import { hashCandidate } from "../../src/compaction/orphans/orphan-watch.ts";
+import { hashTombstone, hashWatermark } from "../../src/block-index/tombstones.ts";
+import { hashCandidate } from "../../src/compaction/orphan-watch.ts";
 import { hashDeletion } from "../../src/deletions/deletion.ts";
 import { hashClaim, isClaim } from "../../src/state/owner-claim.ts";
 import type { MetastoreState, StateCapture } from "../../src/state/metastore-state.ts";

@@ -1,6 +1,6 @@
 import type { Membership, NodeId, PeerStatus } from "@hearth/raft";
 
-import type { LeaderFacts } from "../../../src/admin/plan.ts";
+import type { LeaderFacts } from "../../../src/admin/plans.ts";
 
 /**
  * Builds the leader's view of a three-node group, with `a/0` as the leader and `b/0` and `c/0` as

@@ -1,7 +1,7 @@
 import type { Membership, NodeId } from "@hearth/raft";
 
 import { MemberCheck, type VerdictReport } from "../../../src/check/member-check.ts";
-import { handleStateRequest, type CheckedLog } from "../../../src/check/state-request.ts";
+import { handleStateRequest, type CheckedLog } from "../../../src/check/state-requests.ts";
 import type { Checkpoint } from "../../../src/node/applier.ts";
 import type { LogRole, LogStatus } from "../../../src/replicated-log/replicated-log.ts";
 

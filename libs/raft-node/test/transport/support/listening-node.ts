@@ -7,7 +7,7 @@ import { systemClock } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus, type HearthServer, type TlsSource } from "@hearth/server";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
-import type { FrameMessage } from "../../../src/transport/frame-message.ts";
+import type { FrameMessage } from "../../../src/transport/frame.ts";
 import { Recorded, RecordingObserver } from "./recorded.ts";
 import { chainOf, identityOf } from "./samples.ts";
 

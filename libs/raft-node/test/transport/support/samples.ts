@@ -6,7 +6,7 @@ import {
   type LogEntry,
   type LogPosition,
 } from "@hearth/raft";
-import type { AppendMessage, FrameMessage } from "../../../src/transport/frame-message.ts";
+import type { AppendMessage, FrameMessage } from "../../../src/transport/frame.ts";
 import type { Identity } from "../../../src/replicated-log/identity.ts";
 
 /**

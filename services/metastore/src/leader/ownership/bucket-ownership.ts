@@ -13,17 +13,17 @@ import type { CommandProposer } from "../proposals/command-proposer.ts";
 import { encodeClaimBucket } from "../../state/command-codec.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
-import type { StateReader } from "../../state-reader.ts";
-import { bucketContent } from "./bucket-content.ts";
-import type { BucketOwnerClaim } from "../../state/owner-claim.ts";
-import { encodeBucketOwner, readBucketOwner, type FoundBucketOwner } from "./owner-record.ts";
+import type { StateReader, Reader } from "../../state-reader.ts";
 import {
+  bucketContent,
   isOwnedBy,
   runningOwnerProblem,
   planOwnership,
   type OwnershipPlan,
   type OwnershipProblem,
 } from "./plan-ownership.ts";
+import type { BucketOwnerClaim } from "../../state/owner-claim.ts";
+import { encodeBucketOwner, readBucketOwner, type FoundBucketOwner } from "./owner-record.ts";
 import { respondToLivenessProbe, LivenessProbe } from "./liveness-probe.ts";
 
 export interface BucketOwnershipDeps {
@@ -67,7 +67,7 @@ const CLAIM_LIMIT = { ms: 2_000, what: "asking the leader for the owner of the b
  * How often the bucket owner re-reads the owner record. This determines how quickly it notices that
  * another metastore has taken over the bucket.
  */
-export const CHECK_INTERVAL_MS = 3_000;
+const CHECK_INTERVAL_MS = 3_000;
 const RETRY_MS = 500;
 /**
  * How often to re-check ownership while the bucket belongs to another metastore. This is longer
@@ -371,6 +371,19 @@ export class BucketOwnership {
       );
     }
   }
+}
+
+/**
+ * Wraps a reader so that reads fail while another metastore owns the bucket. Such reads would
+ * return incomplete results, because our index does not contain the other metastore's blocks.
+ */
+export function ownerOnlyReader(reader: Reader, ownership: Pick<BucketOwnership, "expect">): Reader {
+  return {
+    async read(signal, compute) {
+      await ownership.expect(signal);
+      return reader.read(signal, compute);
+    },
+  };
 }
 
 function reasonOf(error: unknown): string {

@@ -6,7 +6,7 @@
  */
 import { METASTORE_LIVENESS_PROBE_KEY, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 import type { Clock, Random } from "@hearth/runtime";
-import { objectExists } from "../../bucket/look-up.ts";
+import { objectExists } from "../../bucket/find-objects.ts";
 
 export interface LivenessProbeDeps {
   readonly objectStore: Pick<ObjectStore, "get" | "put">;

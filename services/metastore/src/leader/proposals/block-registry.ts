@@ -3,13 +3,12 @@ import type { ObjectStore } from "@hearth/object-store";
 import { type BlockMeta, unpackBlockMeta } from "@hearth/block";
 import { ulidTimeMs, type Clock } from "@hearth/runtime";
 import type { CommandProposer } from "./command-proposer.ts";
-import { checkPackedBlock } from "../../block-index/check-wire-block.ts";
+import { checkPackedBlock } from "../../block-index/check-block.ts";
 import { encodeRegistration } from "../../state/command-codec.ts";
-import type { BlockRejection } from "../../state/command-result.ts";
-import type { MetastoreState } from "../../state/metastore-state.ts";
+import type { BlockRejection, MetastoreState } from "../../state/metastore-state.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 import type { RejectionReason } from "../../compaction/compaction.ts";
-import { missingBlocks } from "../../bucket/look-up.ts";
+import { missingBlocks } from "../../bucket/find-objects.ts";
 
 export interface BlockRegistryDeps {
   readonly proposer: Pick<CommandProposer, "propose">;

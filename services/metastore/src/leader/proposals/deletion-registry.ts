@@ -5,7 +5,13 @@ import {
   invariant,
   ResourceExhaustedError,
 } from "@hearth/errors";
-import { createMatchers, MAX_MATCHING_STEPS } from "@hearth/labels";
+import {
+  createMatchers,
+  MAX_MATCHING_STEPS,
+  createMatcher,
+  MatcherBudget,
+  type MatcherCondition,
+} from "@hearth/labels";
 import { deletionRecordKey, type DeletionRecordName, type ObjectStore } from "@hearth/object-store";
 import { mapAhead } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -24,8 +30,7 @@ import {
   type Deletion,
   type DeletionRequest,
 } from "../../deletions/deletion.ts";
-import { reachOf, type DeletionReach } from "../../deletions/deletion-reach.ts";
-import { patternsProblem } from "./pattern-limit.ts";
+import { reachOf, type DeletionReach } from "../../deletions/deleted-data.ts";
 import type { GroupClock } from "./group-clock.ts";
 import { endOfRequest } from "../../deletions/deletion-range.ts";
 
@@ -195,6 +200,37 @@ export class DeletionRegistry {
       });
     }
   }
+}
+
+/**
+ * The maximum combined size of the regular expressions in a tenant's deletions, in compiled
+ * instructions. The limit exists because every new service name is matched against these
+ * expressions on the main thread.
+ *
+ * For scale, `api-[0-9]+` compiles to 10 instructions. Simple prefixes and lists of names do not
+ * count toward the limit.
+ */
+const MAX_INSTRUCTIONS = 500;
+
+/**
+ * Returns an error message if adding a deletion would make the tenant's regular expressions too
+ * expensive to match. Otherwise, returns undefined.
+ *
+ * @param inForce - the deletions that are already in force for the tenant.
+ */
+export function patternsProblem(
+  request: { readonly matchers: readonly MatcherCondition[] },
+  inForce: readonly { readonly matchers: readonly MatcherCondition[] }[],
+): string | undefined {
+  const budget = MatcherBudget.unlimited();
+  for (const matcher of request.matchers) createMatcher(matcher, budget);
+  if (budget.instructionCount === 0) return undefined;
+  for (const matcher of inForce.flatMap(({ matchers }) => matchers)) createMatcher(matcher, budget);
+  if (budget.instructionCount <= MAX_INSTRUCTIONS) return undefined;
+  return (
+    `the regular expressions in the tenant's deletions are too expensive together: instructions=${budget.instructionCount} limit=${MAX_INSTRUCTIONS}; ` +
+    "list the values (a|b|c), use a prefix (a.*), or wait until earlier deletions have ended"
+  );
 }
 
 function checkRequest(request: DeletionRequest): void {

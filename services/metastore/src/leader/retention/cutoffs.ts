@@ -10,11 +10,17 @@ import { METASTORE_RETENTION_KEY, ObjectNotFoundError, type ObjectStore } from "
 import { assertNever } from "@hearth/errors";
 import { isDeepStrictEqual } from "node:util";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
-import { NEVER, type SteadyCutoff, advanceCutoff } from "./steady-cutoffs.ts";
-import { type SizeCutoff, advanceSizeCutoff, sizeHistorySchema } from "./size-cutoff.ts";
-import type { StoredData } from "../../block-index/stored-data.ts";
+import {
+  NEVER,
+  type SteadyCutoff,
+  advanceCutoff,
+  type SizeCutoff,
+  advanceSizeCutoff,
+  sizeHistorySchema,
+} from "./advance-cutoffs.ts";
+import type { StoredData } from "../../block-index/tenant-usage.ts";
 import type { Now } from "../../block-index/now.ts";
-import type { DownsamplingAges } from "../../compaction/past-day-plan.ts";
+import type { DownsamplingAges } from "../../compaction/compaction-settings.ts";
 
 const TENANT_RULES = [
   "retention_period",

@@ -3,7 +3,7 @@ import type { Logger } from "@hearth/telemetry";
 import type { CommandProposer } from "../proposals/command-proposer.ts";
 import type { AgeLimits, Cutoffs } from "./cutoffs.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
-import { type StoredData, measureStoredData } from "../../block-index/stored-data.ts";
+import { type StoredData, measureStoredData } from "../../block-index/tenant-usage.ts";
 import { expiredBlocks } from "../../planning/expiry.ts";
 
 export interface RetentionDeps extends Pick<AgeLimits, "retentionBytesOf"> {

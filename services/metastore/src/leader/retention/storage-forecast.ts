@@ -1,7 +1,7 @@
 import { type Clock, type Stepwise, TimeSlicer } from "@hearth/runtime";
 import { DAY_MS } from "@hearth/runtime/time-units";
 import type { BlockIndex } from "../../block-index/block-index.ts";
-import { measureStoredData } from "../../block-index/stored-data.ts";
+import { measureStoredData } from "../../block-index/tenant-usage.ts";
 import type { AgeLimits } from "./cutoffs.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 

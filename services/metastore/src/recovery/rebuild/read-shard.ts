@@ -1,8 +1,7 @@
 import type { BlockMeta } from "@hearth/block";
 import { mapAhead, ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef } from "../../block-index/block-ref.ts";
-import type { ObjectRejection } from "../../bucket/classify-object.ts";
-import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
+import { type ObjectRejection, CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import { isUnwanted } from "../../planning/removals.ts";
 import { oldestMsOf } from "./choose-blocks.ts";
 import type { RebuildRun } from "./rebuild-run.ts";

@@ -8,9 +8,9 @@ import {
 import { type Clock, type Random, Semaphore, type Stepwise, TimeSlicer } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { BlockRef } from "../../block-index/block-ref.ts";
-import { expectSupported } from "../../bucket/check-formats.ts";
-import type { ObjectRejectionKind } from "../../bucket/classify-object.ts";
 import {
+  expectSupported,
+  type ObjectRejectionKind,
   CONCURRENT_META_READS,
   readBlock,
   type ReadBlock,

@@ -14,7 +14,7 @@ import {
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { RaftAdmin, type RaftAdminDeps, type AdminLog } from "./raft-admin.ts";
 import type { LogRole } from "../replicated-log/replicated-log.ts";
-import { nameOf, membersOf, type NodeId, type PeerStatus } from "@hearth/raft";
+import { isVoter, nameOf, membersOf, type PeerStatus } from "@hearth/raft";
 
 export interface RaftNodeServiceDeps extends RaftAdminDeps {
   /** The `host:port` address at which other nodes can reach this node. */
@@ -33,7 +33,7 @@ const MAX_REQUEST_BYTES = 4096;
  * `proto/raft_node/raft_node.proto`.
  */
 export function raftNodeService(deps: RaftNodeServiceDeps): ServiceRegistration {
-  const { log, name, build, newestCommandVersion, commandVersion } = deps;
+  const { log } = deps;
   const admin = new RaftAdmin(deps);
   return implement(
     RaftNodeService,
@@ -43,14 +43,7 @@ export function raftNodeService(deps: RaftNodeServiceDeps): ServiceRegistration 
         const { term } = log.status();
         return create(ReadIndexResponseSchema, { commitIndex: BigInt(index), term: BigInt(term) });
       },
-      nodeInfo: () => {
-        const facts = nodeFacts(log, {
-          name,
-          supportedFsmVersion: newestCommandVersion,
-          activeFsmVersion: commandVersion(),
-        });
-        return create(NodeInfoResponseSchema, { node: encodeNodeInfo(facts, build) });
-      },
+      nodeInfo: () => create(NodeInfoResponseSchema, { node: nodeInfo(deps) }),
       async addNode(request, { signal }) {
         await admin.add(request, signal);
         return create(AddNodeResponseSchema);
@@ -96,94 +89,41 @@ export interface Build {
   readonly revision: string;
 }
 
-/**
- * The information that a node reports about itself. The index and term fields have the same meaning
- * as in `RaftStatus`.
- */
-export interface NodeFacts {
-  readonly serverId: string;
-  readonly address: string;
-  readonly state: string;
-  /** The ID of the current leader, or an empty string if no leader is known. */
-  readonly leaderId: string;
-  readonly commitIndex: number;
-  readonly appliedIndex: number;
-  readonly lastIndex: number;
-  readonly term: number;
-  /** The members of the group, sorted by ID. */
-  readonly peers: readonly { readonly id: NodeId; readonly address: string; readonly suffrage: string }[];
-  /** Additional human-readable details, as pairs of name and value. */
-  readonly stats: readonly (readonly [string, string])[];
-  /** The newest command format that this node's state machine (FSM) can apply. */
-  readonly supportedFsmVersion: number;
-  /** The command version that this node writes, or would write if it were the leader. */
-  readonly activeFsmVersion: number;
-}
-
-function encodeNodeInfo(facts: NodeFacts, build: Build): MessageInitShape<typeof NodeInfoSchema> {
-  return {
-    serverId: facts.serverId,
-    advertisedAddress: facts.address,
-    state: facts.state,
-    leaderId: facts.leaderId,
-    commitIndex: BigInt(facts.commitIndex),
-    appliedIndex: BigInt(facts.appliedIndex),
-    lastIndex: BigInt(facts.lastIndex),
-    stats: { name: facts.stats.map(([name]) => name), value: facts.stats.map(([, value]) => value) },
-    peers: facts.peers.map(({ id, address, suffrage }) => ({
-      serverId: id,
-      serverAddress: address,
-      suffrage,
-    })),
-    currentTerm: BigInt(facts.term),
-    buildVersion: build.version,
-    buildRevision: build.revision,
-    supportedFsmVersion: facts.supportedFsmVersion,
-    activeFsmVersion: facts.activeFsmVersion,
-  };
-}
-
-/**
- * Collects the information that this node reports to operators.
- *
- * @param name - the node's address. It also stands in for the server ID until the node's files have
- *   been read successfully.
- */
-function nodeFacts(
-  log: Pick<AdminLog, "status" | "identity" | "node">,
-  {
-    name,
-    ...versions
-  }: { readonly name: string } & Pick<NodeFacts, "supportedFsmVersion" | "activeFsmVersion">,
-): NodeFacts {
+/** Collects the information that this node reports to operators. */
+function nodeInfo(deps: RaftNodeServiceDeps): MessageInitShape<typeof NodeInfoSchema> {
+  const { log, name, build } = deps;
   const status = log.status();
   const { node } = log;
   const membership = node?.membership;
-  const peers = membership ? membersOf(membership) : [];
-  const isVoter = (id: NodeId): boolean =>
-    membership !== undefined && (membership.voters.includes(id) || membership.outgoing.includes(id));
+  const stats = [
+    ...(status.problem === undefined ? [] : [["problem", status.problem] as const]),
+    ["first_log_index", String(status.firstIndex)] as const,
+    ["last_snapshot_index", String(status.snapshotIndex)] as const,
+    ...(membership ? [["members", membersText(membership)] as const] : []),
+    ...(node?.peers ?? []).map((peer) => [`peer ${peer.node}`, peerText(peer)] as const),
+  ];
   return {
+    // The address stands in for the ID until the node's files have been read successfully.
     serverId: log.identity?.nodeId ?? name,
-    address: name,
+    advertisedAddress: name,
     state: STATE_NAMES[status.role],
     leaderId: node?.status().leader ?? "",
-    commitIndex: status.commitIndex,
-    appliedIndex: status.appliedIndex,
-    lastIndex: status.lastIndex,
-    term: status.term,
-    peers: peers.map((id) => ({
-      id,
-      address: nameOf(id),
-      suffrage: isVoter(id) ? "Voter" : "Nonvoter",
-    })),
-    stats: [
-      ...(status.problem === undefined ? [] : [["problem", status.problem] as const]),
-      ["first_log_index", String(status.firstIndex)],
-      ["last_snapshot_index", String(status.snapshotIndex)],
-      ...(membership ? [["members", membersText(membership)] as const] : []),
-      ...(node?.peers ?? []).map((peer) => [`peer ${peer.node}`, peerText(peer)] as const),
-    ],
-    ...versions,
+    commitIndex: BigInt(status.commitIndex),
+    appliedIndex: BigInt(status.appliedIndex),
+    lastIndex: BigInt(status.lastIndex),
+    stats: { name: stats.map(([key]) => key), value: stats.map(([, value]) => value) },
+    peers: membership
+      ? membersOf(membership).map((id) => ({
+          serverId: id,
+          serverAddress: nameOf(id),
+          suffrage: isVoter(membership, id) ? "Voter" : "Nonvoter",
+        }))
+      : [],
+    currentTerm: BigInt(status.term),
+    buildVersion: build.version,
+    buildRevision: build.revision,
+    supportedFsmVersion: deps.newestCommandVersion,
+    activeFsmVersion: deps.commandVersion(),
   };
 }
 

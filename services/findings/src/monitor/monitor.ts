@@ -3,7 +3,7 @@ import { TaskGroup } from "@hearth/runtime";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
 import type { TenantStoreDeps } from "@hearth/tenant-store";
 
-import { Alertmanager } from "./alerts/alertmanager.ts";
+import { Alertmanager } from "./alertmanager.ts";
 import { Checker } from "./checker.ts";
 import type { AlertSettings, FindingsSettings } from "../config.ts";
 import { monitorMetrics } from "../metrics.ts";

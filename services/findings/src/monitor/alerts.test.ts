@@ -3,7 +3,7 @@ import type { HttpRequest } from "@hearth/rpc/outbound";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { Alert } from "./alert.ts";
-import { Cluster, INTERVAL_MS, slower, START_MS, type Found } from "../../../test/cluster.ts";
+import { Cluster, INTERVAL_MS, slower, START_MS, type Found } from "../../test/cluster.ts";
 
 type Posted = Alert & { readonly endsAt: string };
 

@@ -5,7 +5,7 @@ import { DEFAULT_TENANT } from "@hearth/tenancy";
 import { splitSelector } from "@hearth/reports/text/filters";
 import { describeAcceptance } from "@hearth/reports/text/verdicts";
 
-import { extraLabels, urlBelow, type AlertSettings } from "../../config.ts";
+import { extraLabels, urlBelow, type AlertSettings } from "../config.ts";
 
 /** An alert as Alertmanager's API takes it, except for `endsAt`, which is set when it is sent. */
 export interface Alert {

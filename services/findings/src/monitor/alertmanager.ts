@@ -12,9 +12,9 @@ import { throwIfAborted, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import * as z from "zod";
 
-import { extraLabels, urlBelow, type AlertSettings } from "../../config.ts";
-import type { MonitorMetrics } from "../../metrics.ts";
-import type { Report } from "../reporter.ts";
+import { extraLabels, urlBelow, type AlertSettings } from "../config.ts";
+import type { MonitorMetrics } from "../metrics.ts";
+import type { Report } from "./reporter.ts";
 import { ALERT_NAMES, alertFor, comparePage, type Alert } from "./alert.ts";
 
 export interface AlertmanagerSettings extends Pick<

@@ -1,23 +1,26 @@
 /*
  * Turns the usage of a range into the numbers that the UI shows. A gauge's profile is weighted by
- * how long it holds, which is until the next one is due. The *unit* is the time with the weight 1.
+ * its effective duration: the time until the next one is due. `gaugeUnitMs` is the duration that
+ * has the weight 1.
  */
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
 import { DAY_MS } from "@hearth/runtime/time-units";
 
 import type { TimeGrid, Usage } from "./usage.ts";
 
-/** Unless a query names another unit, a gauge's profile that holds this long has the weight 1. */
+/** By default, a gauge's profile with this effective duration has the weight 1. */
 export const GAUGE_UNIT_MS: number = DEFAULT_INTERVAL_MS;
 
-/** From this many profiles on, a unit is rounded, so that a refresh can use cached results. */
+/**
+ * From this many profiles on, `gaugeUnitMs` is rounded, so that a refresh can use cached results.
+ */
 const MANY_PROFILES = 100;
 
 export interface RangeTerms {
   readonly grid: TimeGrid;
   /** The time that rates are divided by. See docs/concepts/charts.md#rates. */
   readonly divisorMs: number;
-  /** The unit in which the usage was weighted. */
+  /** The effective duration that had the weight 1. */
   readonly gaugeUnitMs?: number | undefined;
 }
 
@@ -45,7 +48,7 @@ export function rangeLevelOf(
 }
 
 /**
- * Returns the unit in which a gauge's profiles have the weight 1 on average. In it, a single
+ * Returns the mean effective duration of a gauge's profiles. If that has the weight 1, a single
  * snapshot keeps its values, and steady uploads simply add up.
  */
 export function gaugeUnitOf({ profileCount, wholeCount }: Usage): number {

@@ -57,7 +57,7 @@ export class Causes {
   }
 
   /**
-   * Returns the deepest function outside the standard library that holds half of a cost center's
+   * Returns the deepest function outside the standard library that has half of a cost center's
    * added cost. It is often the true cause, but it may also just be called more, so it never comes
    * first.
    */

@@ -51,7 +51,9 @@ interface Layers<Value> {
   readonly runtime: Sides<Value>;
 }
 
-/** A row that holds more of the unchanged code than this leaves too little to test it against. */
+/**
+ * A row that includes more of the unchanged code than this leaves too little to test it against.
+ */
 const MAX_OVERLAP = 0.75;
 
 /** With this many groups of instances per side, their scatter measures the noise between runs. */

@@ -211,7 +211,7 @@ export class Merger implements AsyncDisposable {
     return this.#runAnalysis("overlaps", reports, [...reports.ebpf, ...reports.preferred], call);
   }
 
-  /** Finds the label values that hold a peak. */
+  /** Finds the label values that account for a peak. */
   peak(task: PeakTask, call: MergeCall): Promise<LocatedPeak> {
     return this.#runAnalysis("peak", task, [...task.a.reports, ...task.b.reports], call);
   }

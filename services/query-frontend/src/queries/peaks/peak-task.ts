@@ -21,7 +21,7 @@ const NO_ENDPOINT = ENDPOINT_LABELS.map((name) => ({ name, type: MatchType.EQUAL
 
 /**
  * Fetches the inputs of `ExplainPeak`. Totals are enough to find the baseline and the label values.
- * Samples are read last, and only from the processes that hold the difference.
+ * Samples are read last, and only from the processes that account for the difference.
  *
  * @throws {InvalidArgumentError} if the window is empty, or not within the range.
  */

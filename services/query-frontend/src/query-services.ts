@@ -3,15 +3,15 @@ import { AnalysisService, BinariesService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import type { ServiceRegistration } from "@hearth/rpc";
 
-import { analysisQuery } from "./analysis-query.ts";
+import { analysisQuery } from "./queries/analysis-request.ts";
 import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";
 import { implementQueries } from "./implement-queries.ts";
-import { fetchComparisonTask } from "./queries/aggregates/comparison-task.ts";
+import { fetchComparisonTask } from "./queries/aggregates/comparison-query.ts";
 import { auditTarget, findingsHandlers } from "./queries/findings/findings-handlers.ts";
 import { fetchOutliersTask } from "./queries/findings/outliers-task.ts";
 import { fetchHistoryTask } from "./queries/functions/history-task.ts";
-import { fetchProfileTask } from "./queries/functions/profile-task.ts";
+import { fetchProfileTask } from "./queries/functions/functions-query.ts";
 import { fetchTopFunctionsTask } from "./queries/functions/top-functions-task.ts";
 import { labelNames, labelValues, profileTypes, series } from "./queries/labels/label-handlers.ts";
 import { fetchLineCostsTask } from "./queries/lines/line-costs-task.ts";

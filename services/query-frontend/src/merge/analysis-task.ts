@@ -4,7 +4,7 @@ import type { Estimate } from "@hearth/analysis/estimate";
 import type { LocatedPeak } from "@hearth/findings";
 import type { StoredRegression } from "@hearth/findings/service-contract";
 
-import type { OutliersTask } from "./findings/findings-task.ts";
+import type { OutliersTask } from "./findings/outliers-response.ts";
 import type { ComparisonInputs } from "./aggregates/decode-comparison.ts";
 import type { FunctionData } from "./functions/function-data.ts";
 import type { UsageReports } from "./usage/decode-usage.ts";

@@ -8,12 +8,12 @@ import { encodeAnalysis } from "./analysis-responses.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
 import {
   chooseSidesOf,
+  detectChanges,
+  type DetectionTask,
   hashVersions,
   measurePair,
-  detectChanges,
   scanAggregates,
 } from "./findings/findings-responses.ts";
-import type { DetectionTask } from "./findings/findings-task.ts";
 import { locatePeakIn } from "./usage/locate-peak.ts";
 
 interface AnalysisCall {

@@ -28,7 +28,7 @@ import { queryError } from "../query-errors.ts";
 import { OVERFLOW_WARNING, type QueryContext } from "../query-context.ts";
 import { analysisBuffers, type AnalysisTask, functionBuffers } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
-import type { MeasureTask, ScanTask, SidesTask, DetectionTask } from "./findings/findings-task.ts";
+import type { MeasureTask, ScanTask, SidesTask, DetectionTask } from "./findings/findings-responses.ts";
 import type { largestFunctions, Overview, overviewOf } from "./functions/function-data.ts";
 import type { EncodedLabelSets } from "./labels/label-responses.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";

@@ -1,10 +1,12 @@
-/* Reads the fields that the requests of `AnalysisService` have in common. */
-import { create } from "@bufbuild/protobuf";
+/* What the methods of `AnalysisService` have in common: fields of requests, and how they run. */
+import { create, type DescMessage, type MessageShape } from "@bufbuild/protobuf";
 import type { AnalysisOptions } from "@hearth/analysis";
 import { InvalidArgumentError } from "@hearth/errors";
 import { allowedMaxNodes } from "@hearth/limits";
 import { AnalysisOptionsSchema, type SampleFilter } from "@hearth/proto/hearth/v1";
+import { writtenResponse } from "@hearth/rpc";
 
+import type { AnalysisTask } from "../merge/analysis-task.ts";
 import type { Proration } from "../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { filteredSelection, type SampleSelector } from "../request/sample-filter.ts";
@@ -59,5 +61,21 @@ export function optionsOf(
     ...options,
     maxNodes: allowedMaxNodes(BigInt(options.maxNodes), frontend.limitsFor(call.tenants)),
     maxRows: Math.max(0, options.maxRows || DEFAULT_MAX_ROWS),
+  };
+}
+
+/** Returns a query that fetches the input of an analysis, and analyzes it on a merge thread. */
+export function analysisQuery<Input extends DescMessage, Output extends DescMessage>(
+  { output }: { readonly input: Input; readonly output: Output },
+  fetchTask: (
+    frontend: QueryFrontend,
+    request: MessageShape<Input>,
+    call: QueryCall,
+  ) => Promise<AnalysisTask>,
+): (frontend: QueryFrontend, request: MessageShape<Input>, call: QueryCall) => Promise<MessageShape<Output>> {
+  return async (frontend, request, call) => {
+    frontend.merger.warmUpAnalysis();
+    const task = { ...(await fetchTask(frontend, request, call)), estimate: call.clientQuery?.estimate };
+    return writtenResponse(output, call, (format) => frontend.merger.analysis(task, format, call));
   };
 }

@@ -1,33 +1,67 @@
 import { createHash } from "node:crypto";
 import { isGauge, joinInstances, mergeUsage, rangeLevelOf } from "@hearth/analysis/usage";
 import {
+  type ChangeOptions,
   type ChangeReport,
   type CheckRecord,
   chooseSides,
   type ChosenSides,
   compareStatistics,
   type Finding,
-  type Scan,
-  NO_SAMPLES,
   finishScan,
   markAccepted,
+  NO_SAMPLES,
   recentReleases,
   reportChanges,
+  type Scan,
   type ServiceAndType,
+  type SidesRequest,
 } from "@hearth/findings";
 import { encodeRecord, recordId } from "@hearth/findings/encode-record";
-import type { DetectionResult } from "@hearth/findings/service-contract";
+import type { DetectionResult, KnownResults } from "@hearth/findings/service-contract";
 import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
-import type { ResponseLimit } from "@hearth/runtime";
+import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
-import { SERVICE_NAME_LABEL } from "../../request/selectors.ts";
 import { encodeResult } from "../../encode-result.ts";
-import { decodeAggregates } from "../aggregates/decode-aggregates.ts";
-import { decodeComparison } from "../aggregates/decode-comparison.ts";
-import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
-import type { MeasureTask, DetectionTask, ScanTask, SidesTask } from "./findings-task.ts";
+import { SERVICE_NAME_LABEL } from "../../request/selectors.ts";
+import { decodeAggregates, type EncodedAggregates } from "../aggregates/decode-aggregates.ts";
+import { type ComparisonInputs, decodeComparison } from "../aggregates/decode-comparison.ts";
 import type { EncodedLabelSets } from "../labels/label-responses.ts";
 import { reportedLabelSets } from "../labels/label-sets.ts";
+import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
+
+/** Plans the regression checks of all services, and reports the results that are known. */
+export interface DetectionTask extends KnownResults {
+  readonly usage: UsageReports;
+  /** The totals over time of exactly the requested range, by service and profile type. */
+  readonly displayed?: UsageReports & { readonly divisorMs: number };
+  /** See `SourcePreference.replaced`. */
+  readonly replaced?: ReadonlyMap<string, string>;
+  readonly options: Omit<ChangeOptions, "grid">;
+  /** The encoding of the `ListChanges` response. Without it, the regressions are returned. */
+  readonly format: Encoding | undefined;
+}
+
+/** A planned comparison, and the usage of each side by instance. */
+export interface SidesTask {
+  readonly request: SidesRequest;
+  readonly a: UsageReports;
+  readonly b: UsageReports;
+}
+
+export interface MeasureTask {
+  readonly inputs: ComparisonInputs;
+  readonly prefixes: readonly string[];
+  /** The version that the finding's summary names. */
+  readonly version: string | undefined;
+}
+
+export interface ScanTask {
+  readonly scan: Scan;
+  readonly aggregates: EncodedAggregates;
+  readonly profileTypeId: string;
+  readonly prefixes: readonly string[];
+}
 
 /** Limits the message to the main thread. No call has the time to run more checks than this. */
 const MAX_DUE_CHECKS = 1000;

@@ -1,9 +1,18 @@
 import { isGauge, type TimeGrid } from "@hearth/analysis/usage";
 import { findOutliers, type Outlier, type OutlierReport } from "@hearth/findings";
 
-import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
+import { type Matcher, PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
 import { type ReportedPoints, ReportedSeries } from "../time-series/reported-series.ts";
-import type { OutliersTask } from "./findings-task.ts";
+
+export interface OutliersTask {
+  /** Encoded `TimeSeriesReport` messages, with a series for each instance and profile type. */
+  readonly reports: readonly Uint8Array[];
+  readonly grid: TimeGrid;
+  /** The start of the requested range. The grid may start before or after it. */
+  readonly fromMs: number;
+  /** Only instances with these label values are reported. */
+  readonly picked: readonly Matcher[];
+}
 
 /** Builds the response of `ListOutliers`. */
 export function reportOutliers({ reports, grid, fromMs, picked }: OutliersTask): OutlierReport {

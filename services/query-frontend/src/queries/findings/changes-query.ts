@@ -15,7 +15,7 @@ import type { QueryRange } from "../../request/time-range.ts";
 import { SourcePreference } from "../../query-context.ts";
 import { fetchSeries } from "../labels/label-queries.ts";
 import { fetchUsage, gridOver, halfOpenRange, type UsageQuery } from "../usage/usage-query.ts";
-import type { DetectionTask } from "../../merge/findings/findings-task.ts";
+import type { DetectionTask } from "../../merge/findings/findings-responses.ts";
 import { fetchRateDuration, withProration } from "../usage/proration.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import {

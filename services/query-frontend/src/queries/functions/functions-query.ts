@@ -7,10 +7,14 @@
  */
 import type { AnalysisOptions, Graphs } from "@hearth/analysis";
 import { type TreeReport, TreeView } from "@hearth/proto/hearth/query/v1";
+import type { AnalyzeProfileRequest } from "@hearth/proto/hearth/v1";
 
+import type { AnalysisTask } from "../../merge/analysis-task.ts";
+import type { FunctionData, Overview, ReducedFunctions } from "../../merge/functions/function-data.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { AllowedDownsampling } from "../../plan/query-scope.ts";
-import type { QueryFrontend } from "../../query-frontend.ts";
+import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { optionsOf, selectionOf } from "../analysis-request.ts";
 import {
   isWhole,
   readTrees,
@@ -19,7 +23,8 @@ import {
   type TreeReader,
   type TreeSelection,
 } from "../rounds/tree-reader.ts";
-import type { FunctionData, Overview, ReducedFunctions } from "../../merge/functions/function-data.ts";
+import { fetchProratedSelection } from "../usage/proration.ts";
+import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 
 export interface FunctionsQuery extends AnalysisOptions {
   /** One selection, or the two sides of a comparison. */
@@ -125,4 +130,18 @@ async function reduce(
   const all = [trees];
   for (const parameters of others) all.push((await reader.top(parameters)).trees);
   return { overview, totals, graphs: Object.fromEntries(views.map(([name], i) => [name, all[i]!])) };
+}
+
+/** Fetches the inputs of `AnalyzeProfile`. */
+export async function fetchProfileTask(
+  frontend: QueryFrontend,
+  request: AnalyzeProfileRequest,
+  call: QueryCall,
+): Promise<AnalysisTask> {
+  const asked = optionsOf(frontend, call, request.options);
+  const sides = [
+    await fetchProratedSelection(frontend, selectionOf(frontend, request, call), request.profileTypeId, call),
+  ];
+  const options = { ...asked, prefixes: await fetchOwnCodePrefixes(frontend, call) };
+  return { type: "profile", data: await fetchFunctions(frontend, { ...options, sides }, call), options };
 }

@@ -4,21 +4,20 @@
  * objects or escape the bucket. An invalid tenant, shard, block ID or build ID causes an
  * `InvalidArgumentError`.
  *
- *     segments/{shard}/anonymous/{ulid}/block.bin       level 0 blocks, shared by many tenants
- *     blocks/{shard}/{tenant}/{ulid}/block.bin          blocks of level 1 and above, one tenant
- *     each dlq/{shard}/{tenant}/{ulid}/meta.pb               dead letters: metadata of blocks that
- *     are not registered yet dlq-refused/{shard}/{tenant}/{ulid}/meta.pb       dead letters whose
- *     blocks cannot be registered async-queries/{hash of tenants}/{uuid}.…          asynchronous
- *     queries and their results metastore/owner.json                              identifies the
- *     metastore that owns the bucket metastore/roll-call                               asks the
- *     owner whether it is still running metastore/deletions/{number}.bin                  deletions
- *     on request that are in force metastore/deletions/{number}.ended                deletions that
- *     have ended metastore/retention.json                          the retention cutoff last
- *     applied to each tenant debug-info/{tenant}/{build ID}/…                  uploaded files; see
- *     @hearth/tenant-store/debug-files tenants/{tenant}/…                                settings
- *     and more; see @hearth/tenant-store rules/changed                                     tells
- *     rulers that some tenant's recording rules have changed checks/{ulid}
- *     temporary objects written by access checks
+ *     segments/{shard}/anonymous/{ulid}/block.bin  segments, shared by many tenants
+ *     blocks/{shard}/{tenant}/{ulid}/block.bin     all other blocks, of one tenant each
+ *     dlq/{shard}/{tenant}/{ulid}/meta.pb          dead letters: blocks that await registration
+ *     dlq-refused/{shard}/{tenant}/{ulid}/meta.pb  dead letters that cannot be registered
+ *     async-queries/{hash of tenants}/{uuid}.…     asynchronous queries and their results
+ *     metastore/owner.json                         names the metastore that owns the bucket
+ *     metastore/roll-call                          asks the owner whether it is still running
+ *     metastore/deletions/{number}.bin             requested deletions that are in force
+ *     metastore/deletions/{number}.ended           deletions that have ended
+ *     metastore/retention.json                     each tenant's last retention cutoff
+ *     debug-info/{tenant}/{build ID}/…             uploaded debug files; see @hearth/tenant-store
+ *     tenants/{tenant}/…                           settings and more; see @hearth/tenant-store
+ *     rules/changed                                tells rulers that recording rules have changed
+ *     checks/{ulid}                                temporary objects written by access checks
  */
 import { hash } from "node:crypto";
 import { InvalidArgumentError } from "@hearth/errors";

@@ -33,23 +33,12 @@ export const SUITES = {
     tests: "test/deploy/package/*.suite.ts",
     jestFlags: ["--testTimeout=120000"],
   },
-  alerts: {
-    about: "Sends a finding and its resolution to a real Alertmanager.",
-    needs: "Debian's Alertmanager",
-    tools: ["prometheus-alertmanager"],
-    tests: "test/interop/alertmanager.suite.ts",
-  },
-  scraping: {
-    about: "Scrapes a real Go program through restarts and handovers, and checks the stored sums.",
-    needs: "go",
-    tests: "test/interop/scraping/*.suite.ts",
+  interop: {
+    about: "Uses Hearth with a real Prometheus, Alertmanager, debuginfod, DuckDB and Go's tools.",
+    needs: "Debian's Prometheus, Alertmanager and debuginfod, go, a JDK and the npm registry",
+    tools: ["prometheus", "prometheus-alertmanager", "debuginfod"],
+    tests: "test/interop/**/*.suite.ts",
     jestFlags: ["--testTimeout=180000"],
-  },
-  rules: {
-    about: "Records rules in a real Prometheus, through kills and outages.",
-    needs: "Debian's Prometheus",
-    tools: ["prometheus"],
-    tests: "test/interop/recording-rules.suite.ts",
   },
   dashboards: {
     about: "Runs every query of the dashboards on a real Prometheus, under load and through failures.",
@@ -79,17 +68,6 @@ export const SUITES = {
     about: "Runs real benchmarks on a busy machine, and counts the false alarms and misses of hearth gate.",
     needs: "go, and Linux",
     file: "test/integration/cli/gate.ts",
-  },
-  "other-tools": {
-    about: "Hands the commands' output to go build -pgo, DuckDB and the MCP inspector.",
-    needs: "go, a JDK and the npm registry",
-    tests: "test/integration/cli/other-tools.suite.ts",
-  },
-  "self-profiling": {
-    about: "Reads the server's own profiles with go tool pprof, and compares them with known work.",
-    needs: "go",
-    tests: "test/interop/self-profiling/*.suite.ts",
-    jestFlags: ["--testTimeout=120000"],
   },
   cluster: {
     about: "Restarts, kills, freezes and scales 14 processes under load.",
@@ -142,12 +120,6 @@ export const SUITES = {
   fuzz: {
     about: "Sends mutated input to the decoders, parsers and endpoints.",
     file: "test/overload/fuzz/run.ts",
-  },
-  debuginfod: {
-    about: "Names native frames with the files of a real debuginfod.",
-    needs: "Debian's debuginfod",
-    tools: ["debuginfod"],
-    tests: "test/interop/debuginfod.suite.ts",
   },
   "debug-files": {
     about: "Feeds mutated debug files to the indexer.",

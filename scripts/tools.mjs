@@ -49,12 +49,12 @@ const TOOLS = {
 const PAUSES_MS = [0, 5_000, 30_000];
 const COMMAND_TIMEOUT_MS = 600_000;
 
-const USAGE = `Usage: npm run tools -- SUITE...
+const USAGE = `Usage: npm run tools -- SUITE|PROGRAM...
 
-Installs the programs that the named suites need. It works on Debian and Ubuntu, and uses apt-get,
-go, npm and, if you have it, micromamba. Chromium, Alertmanager, debuginfod, gnuplot, haproxy and
-radosgw become system packages, which takes root or sudo. The others go to a folder that only the
-npm scripts search:
+Installs the programs that the named suites need, or single programs. It works on Debian and Ubuntu,
+and uses apt-get, go, npm and, if you have it, micromamba. Chromium, Alertmanager, debuginfod,
+gnuplot, haproxy and radosgw become system packages, which takes root or sudo. The others go to a
+folder that only the npm scripts search:
 ${TOOLS_BIN}
 
 ${Object.entries(SUITES)
@@ -64,16 +64,16 @@ ${Object.entries(SUITES)
 let hasPackageLists = false;
 process.exitCode = await main(process.argv.slice(2));
 
-async function main(suites) {
-  if (suites.length === 0 || wantsHelp(suites)) {
+async function main(names) {
+  if (names.length === 0 || wantsHelp(names)) {
     console.log(USAGE);
     return 0;
   }
-  const unknown = suites.find((name) => !Object.hasOwn(SUITES, name));
+  const unknown = names.find((name) => !Object.hasOwn(SUITES, name) && !Object.hasOwn(TOOLS, name));
   if (unknown !== undefined) return rejectName("suite", unknown, SUITES);
   const missing = [];
-  for (const name of new Set(suites.flatMap((suite) => SUITES[suite].tools ?? [])))
-    if (!(await provide(name))) missing.push(name);
+  const programs = names.flatMap((name) => (Object.hasOwn(TOOLS, name) ? name : (SUITES[name].tools ?? [])));
+  for (const name of new Set(programs)) if (!(await provide(name))) missing.push(name);
   if (missing.length > 0) console.error(`could not install: ${missing.join(", ")}`);
   return missing.length > 0 ? 1 : 0;
 }

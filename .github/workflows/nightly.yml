@@ -16,22 +16,7 @@ jobs:
       fail-fast: false
       matrix:
         suite:
-          [
-            benchmarks,
-            cluster,
-            dashboards,
-            clients,
-            stores,
-            durability,
-            raft,
-            fuzz,
-            debug-files,
-            debuginfod,
-            other-tools,
-            self-profiling,
-            rules,
-            scraping,
-          ]
+          [benchmarks, cluster, dashboards, clients, stores, durability, raft, fuzz, debug-files, interop]
         include:
           # This is a tenth of the default, to leave room within the job's time limit.
           - suite: fuzz

@@ -168,7 +168,7 @@ async function startAlertmanager(opened: AsyncDisposableStack, dir: string, conf
     "--cluster.listen-address=",
   ]);
   await once(child, "spawn").catch((cause: unknown) => {
-    throw new Error("cannot start Alertmanager; install it with: npm run tools -- alerts", { cause });
+    throw new Error("cannot start Alertmanager; install it with: npm run tools -- interop", { cause });
   });
   const closed = once(child, "close");
   opened.defer(async () => {

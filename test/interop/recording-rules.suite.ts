@@ -46,7 +46,7 @@ class Prometheus implements AsyncDisposable {
       "--web.enable-remote-write-receiver",
     ]);
     await once(child, "spawn").catch((cause: unknown) => {
-      throw new Error("cannot start Prometheus; install it with: npm run tools -- rules", { cause });
+      throw new Error("cannot start Prometheus; install it with: npm run tools -- interop", { cause });
     });
     this.#child = child;
     let logs = "";

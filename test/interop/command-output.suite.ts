@@ -7,17 +7,17 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { cleanEnvironment } from "../../support/clean-environment.ts";
-import { runProgram } from "../../support/commands.ts";
-import { ServerProcess } from "../../support/server-process.ts";
-import { temporaryFolder } from "../../support/temporary-folder.ts";
-import { HEARTH } from "./transcript.ts";
+import { cleanEnvironment } from "../support/clean-environment.ts";
+import { runProgram } from "../support/commands.ts";
+import { ServerProcess } from "../support/server-process.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { HEARTH } from "../integration/cli/transcript.ts";
 
 const TIMEOUT_MS = 600_000;
 /** These are too large to install for everybody. */
 const PACKAGES = ["@duckdb/node-api@2.0.0-r.1", "@modelcontextprotocol/inspector@2.12.0"];
 
-const folder = temporaryFolder("other-tools");
+const folder = temporaryFolder("command-output");
 const at = (...parts: string[]): string => join(folder.path, ...parts);
 let server: ServerProcess;
 
@@ -25,7 +25,9 @@ const hearth = (...args: string[]): Promise<string> =>
   runProgram("node", [...HEARTH.slice(1), args[0]!, "--url", server.url, ...args.slice(1)]);
 
 beforeAll(async () => {
-  cpSync(join(import.meta.dirname, "programs", "go"), at("go"), { recursive: true });
+  cpSync(join(import.meta.dirname, "..", "integration", "cli", "programs", "go"), at("go"), {
+    recursive: true,
+  });
   await runProgram("npm", ["install", "--no-audit", "--no-fund", "--prefix", at("tools"), ...PACKAGES]);
   await runProgram("go", ["build", "-C", at("go"), "-o", at("orders")]);
   server = await ServerProcess.start({ dir: folder.path });
@@ -57,13 +59,10 @@ describe("go build -pgo", () => {
 });
 
 describe("DuckDB", () => {
-  const manual = readFileSync(
-    join(import.meta.dirname, "..", "..", "..", "docs", "guides", "sql.md"),
-    "utf8",
-  );
+  const manual = readFileSync(join(import.meta.dirname, "..", "..", "docs", "guides", "sql.md"), "utf8");
   const [views, ...queries] = Array.from(manual.matchAll(/```sql\n(.*?)```/gsu), ([, sql]) => sql!);
   const file = (name: string): string =>
-    join(import.meta.dirname, "..", "..", "fixtures", "profiles", "files", `${name}.gz`);
+    join(import.meta.dirname, "..", "fixtures", "profiles", "files", `${name}.gz`);
 
   it.each([
     { name: "a service", source: ["orders"], flags: ["--step", "1h"] },

@@ -19,9 +19,14 @@ interface QueryCounterDeps {
 export class QueryCounter {
   readonly #deps: QueryCounterDeps;
   #nextQuery: AbortController | undefined;
+  #runningCount = 0;
 
   constructor(deps: QueryCounterDeps) {
     this.#deps = deps;
+  }
+
+  get isIdle(): boolean {
+    return this.#runningCount === 0;
   }
 
   /** This signal aborts when the next query begins. */
@@ -35,6 +40,7 @@ export class QueryCounter {
     const startMs = clock.monotonicMs();
     this.#nextQuery?.abort(new CanceledError("a client has sent a query"));
     this.#nextQuery = undefined;
+    this.#runningCount++;
     let status = "success";
     try {
       return await query();
@@ -42,6 +48,7 @@ export class QueryCounter {
       status = outcomeOf(error);
       throw error;
     } finally {
+      this.#runningCount--;
       // A query may name an invented tenant, which must not take a label value. A real tenant has
       // one by now if the query has found any of its blocks.
       const tenant = registry.existingTenantLabel(fairnessKeyOf(tenants));

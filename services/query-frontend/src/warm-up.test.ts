@@ -55,6 +55,16 @@ it("skips a round in which a client has asked", async () => {
   expect(kinds()).toHaveLength(8);
 });
 
+it("skips all rounds during a client's long query", async () => {
+  const { frontend, pass, kinds } = await start(["acme"]);
+  const longQuery = Promise.withResolvers<void>();
+  const counted = frontend.counter.count(["acme"], () => longQuery.promise);
+  await pass(WARM_UP_ROUNDS - 1);
+  expect(kinds()).toHaveLength(4);
+  longQuery.resolve();
+  await counted;
+});
+
 it("ends after its rounds, even if they fail", async () => {
   const { metastore, pass, ended } = await start(["acme"]);
   metastore.failure = new Error("no leader");

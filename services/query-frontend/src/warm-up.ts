@@ -33,7 +33,7 @@ export interface WarmUpDeps {
 
 /**
  * Waits for the first profile, and then runs some rounds of queries. A client's query warms the
- * code just as well, so it cancels the round in whose time it falls.
+ * code just as well, so it cancels every round in whose time it falls.
  *
  * @throws only the reason of `stop`. A client that meets the same error as a round will report it.
  */
@@ -48,6 +48,7 @@ export async function warmUp(frontend: QueryFrontend, deps: WarmUpDeps, stop: Ab
   while ((tenants = await deps.tenants(stop).catch(() => [])).length === 0) await pause();
   for (let round = 0, workMs = 0; round < WARM_UP_ROUNDS && workMs < MAX_WORK_MS; round++) {
     if (round > 0) await pause();
+    if (!counter.isIdle) continue;
     const tenant = tenants[round % tenants.length]!;
     const startMs = clock.monotonicMs();
     try {

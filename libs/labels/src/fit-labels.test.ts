@@ -10,7 +10,7 @@ import {
   type Labels,
 } from "./index.ts";
 
-const limits = { maxLabelNamesPerSeries: 5, maxLabelNameLengthBytes: 6, maxLabelValueLengthBytes: 7 };
+const tightLimits = { maxLabelNamesPerSeries: 5, maxLabelNameLengthBytes: 6, maxLabelValueLengthBytes: 7 };
 const fixed = new Set(["__name__", "service_name"]);
 const own: Labels = [
   { name: "__name__", value: "cpu" },
@@ -24,7 +24,7 @@ describe("fitLabels", () => {
   it.each([{ isSanitized: false }, { isSanitized: true }])(
     "makes any labels valid and does not change valid ones: isSanitized=$isSanitized",
     ({ isSanitized }) => {
-      const ownLimits = { ...limits, maxLabelNameLengthBytes: 12 };
+      const ownLimits = { ...tightLimits, maxLabelNameLengthBytes: 12 };
       fc.assert(
         fc.property(labels, (others) => {
           const set = labelSet([...own, ...others]);
@@ -42,6 +42,6 @@ describe("fitLabels", () => {
 
   it("does not change fixed labels, even invalid ones", () => {
     const set = [{ name: "service_name", value: "much too long" }];
-    expect(fitLabels(set, { fixed, limits, isSanitized: false }).labels).toEqual(set);
+    expect(fitLabels(set, { fixed, limits: tightLimits, isSanitized: false }).labels).toEqual(set);
   });
 });

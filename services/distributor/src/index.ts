@@ -1,7 +1,6 @@
 export type { KnownDistributors } from "./arrivals/arrival-collector.ts";
 export { arrivalsService } from "./arrivals/arrivals-service.ts";
 export { distributorSettings, type DistributorSettings } from "./config.ts";
-export { adaptationLimitsOf, PlacementRouter } from "./deliver/placement-router.ts";
-export { followRulesUntil } from "./deliver/placement-rules.ts";
+export { adaptationLimitsOf, followRulesUntil, PlacementRouter } from "./deliver/placement-router.ts";
 export type { KnownWriter, Router, SegmentWriterClient, ShardWriters } from "./deliver/writer-client.ts";
 export { DistributorService } from "./service.ts";

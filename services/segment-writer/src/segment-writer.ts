@@ -25,8 +25,14 @@ import { Semaphore, TaskGroup, throwIfAborted, untilAborted, type Clock } from "
 import { withSpan, type Logger } from "@hearth/telemetry";
 
 import { flushConcurrency, type SegmentWriterSettings } from "./config.ts";
-import { FlushBudget } from "./flush/flush-budget.ts";
-import { LINGER_MS, nextFlushMs, planFlush, type FlushReason, type ShardState } from "./flush/plan-flush.ts";
+import {
+  FlushBudget,
+  LINGER_MS,
+  nextFlushMs,
+  planFlush,
+  type FlushReason,
+  type ShardState,
+} from "./flush/plan-flush.ts";
 import { Shard } from "./flush/shard.ts";
 import type { SegmentWriterMetrics } from "./metrics.ts";
 import {

@@ -14,7 +14,7 @@ import { beforeAll, describe, expect, it } from "@jest/globals";
 import { build, stop } from "esbuild";
 
 import { realFile, realFileNames } from "../../../libs/formats/test/real-files.ts";
-import { profileNames } from "../../../services/distributor/src/prepare/profile-names.ts";
+import { profileNames } from "../../../services/distributor/src/prepare/prepare-profiles.ts";
 import { testBench } from "../../../services/distributor/test/support/fakes.ts";
 import { upload } from "../../../services/distributor/test/support/upload.ts";
 import { CallTable } from "../../../services/query-backend/src/leaf/call-table.ts";

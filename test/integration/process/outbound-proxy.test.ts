@@ -17,9 +17,8 @@ import { describe, expect, it, jest } from "@jest/globals";
 
 import { openStore, signal } from "../../../libs/object-store/test/open-store.ts";
 import { OidcProvider } from "../../../services/console/src/sign-in/oidc-provider.ts";
-import { DebuginfodServer } from "../../../services/debug-files/src/receive/debuginfod-server.ts";
-import { Mirror, type MirrorDeps } from "../../../services/distributor/src/receive/mirror/mirror.ts";
-import { bodyCopy } from "../../../services/distributor/src/receive/mirror/request-copy.ts";
+import { DebuginfodServer } from "../../../services/debug-files/src/receive/debuginfod.ts";
+import { bodyCopy, Mirror, type MirrorDeps } from "../../../services/distributor/src/receive/mirror.ts";
 import { httpGet } from "../../../services/scraper/src/http/http-get.ts";
 
 const CERTIFICATES = join(import.meta.dirname, "..", "..", "..", "libs", "rpc", "test", "certificates");

@@ -101,7 +101,7 @@ export const TENANT_HEADER_EXCEPTIONS: readonly { readonly path: RegExp; readonl
   { path: /^libs\/tenancy\//u, reason: "reads it for all other code" },
   { path: /^ui\//u, reason: "is a client" },
   {
-    path: /^services\/distributor\/src\/receive\/mirror\/mirror\.ts$/u,
+    path: /^services\/distributor\/src\/receive\/mirror\.ts$/u,
     reason: "is a client of another server",
   },
   { path: /^services\/ruler\/src\/remote-write\.ts$/u, reason: "is a client of another server" },

@@ -14,7 +14,7 @@ const ATOM = /S[a-z]|[ST][\dA-Z]{0,8}_|A\d*_|L[a-z]n?[\da-f]*E|Ut\d*_|fp[rVK]*\d
 /** The value that follows the type of a literal, and the number that follows a lambda. */
 const LITERAL_END = /n?\d+E/uy;
 const LAMBDA_END = /\d*_/uy;
-const OPERATOR = /[a-z][A-Za-z]/uy;
+const MANGLED_OPERATOR = /[a-z][A-Za-z]/uy;
 const OPENER = /[NIJFXZL]|Ul|D[Tt]/uy;
 
 /** Returns a nested name without template arguments, as a function without parameters. */
@@ -52,7 +52,7 @@ function endOfArguments(name: string, start: number): number {
 }
 
 function endOfComponent(name: string, at: number): number {
-  return matchAt(OPERATOR, name, at) === "" ? endOfToken(name, at) : at + 2;
+  return matchAt(MANGLED_OPERATOR, name, at) === "" ? endOfToken(name, at) : at + 2;
 }
 
 function endOfToken(name: string, at: number): number {

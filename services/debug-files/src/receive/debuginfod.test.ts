@@ -12,7 +12,7 @@ import { DebugInfoStore, IndexClaim } from "@hearth/tenant-store/debug-files";
 import { buildElf, ManualClock } from "@hearth/testing";
 
 import { debugInfoSettings } from "./config.ts";
-import { DebuginfodFetcher } from "./debuginfod-fetcher.ts";
+import { DebuginfodFetcher } from "./debuginfod.ts";
 import { debugInfoMetrics } from "./metrics.ts";
 
 const { signal } = new AbortController();

@@ -1,15 +1,13 @@
 import type { ServiceRegistration } from "@hearth/rpc";
 import type { MetricRegistry } from "@hearth/telemetry";
 import type { FastifyInstance } from "fastify";
-import { BinariesInUse } from "./binaries-in-use.ts";
-import type { BinaryQueueDeps } from "./binary-queue.ts";
+import { BinariesInUse, type BinaryQueueDeps } from "./binary-queue.ts";
 import type { DebugInfoSettings } from "./config.ts";
-import { DebuginfodFetcher } from "./debuginfod-fetcher.ts";
+import { DebuginfodFetcher } from "./debuginfod.ts";
 import { debugInfoMetrics } from "./metrics.ts";
 import { debuginfoRpc } from "./rpc.ts";
-import { UploadLimits } from "./upload-limits.ts";
+import { UploadLimits, type Uploads } from "./uploads.ts";
 import { registerUploadRoute } from "./upload-route.ts";
-import type { Uploads } from "./uploads.ts";
 
 export interface DebugInfoReceiverDeps extends Omit<BinaryQueueDeps, "metrics"> {
   readonly registry: MetricRegistry;

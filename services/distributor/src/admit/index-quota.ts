@@ -14,7 +14,7 @@ import { ThrottledError } from "@hearth/errors";
 import type { TenantLimits } from "@hearth/limits";
 import { type GetIndexUsageResponse, NamesState } from "@hearth/proto/hearth/metastore/v1";
 import { scaledLimit, type Clock, deadline, RecentMap } from "@hearth/runtime";
-import type { PreparedBatch } from "../prepare/prepared-batch.ts";
+import type { PreparedBatch } from "../prepare/batch.ts";
 
 type Names = Pick<PreparedBatch, "serviceName" | "profileTypes">;
 

@@ -1,16 +1,14 @@
 import type { RejectionReason } from "@hearth/errors";
 import { labelValue, type Label } from "@hearth/labels";
 import { BoundedLabel } from "@hearth/telemetry";
-import type { DropReason } from "../arrivals/explanations.ts";
+import type { DropReason } from "../arrivals/report.ts";
 import type { DistributorMetrics } from "../metrics.ts";
-import type { MeteringDecision } from "../prepare/metering/evaluate-series.ts";
+import type { MeteringDecision } from "../prepare/metering/usage-groups.ts";
 import type { EvaluatedProfile } from "../prepare/otlp/evaluate-export.ts";
 import type { EncodedExport } from "../prepare/otlp/prepare-export.ts";
 import type { PrepareCounts } from "../prepare/pprof/prepared-profile.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
-import type { PreparedBatch } from "../prepare/prepared-batch.ts";
-import { MeteringCounters } from "./metering-counters.ts";
-import { TenantLabelLimiter } from "./tenant-names.ts";
+import type { PreparedBatch } from "../prepare/batch.ts";
 
 /**
  * The cardinality limit for metric labels that hold client-supplied values. Each distinct value
@@ -199,5 +197,78 @@ class LabelValueLimiter {
   of(tenant: string, name: string): string {
     const passed = this.#ofTenants.of(tenant, name);
     return passed === OTHER ? OTHER : this.#all.of(passed);
+  }
+}
+
+/**
+ * The maximum number of distinct usage groups that the metrics track per tenant. A tenant can
+ * configure at most 50 groups, but a group name with label placeholders can expand into many
+ * different names.
+ */
+const MAX_GROUPS = 100;
+/**
+ * The `usage_group` label value for profiles that belong to no group, and for any groups beyond
+ * {@link MAX_GROUPS}. The name is reserved, so tenants cannot use it for a group of their own.
+ */
+const NO_GROUP = "other";
+
+/** Maintains the byte counters for each usage group: a set of series that is metered together. */
+class MeteringCounters {
+  readonly #metrics: DistributorMetrics;
+  readonly #names = new TenantLabelLimiter(MAX_GROUPS, NO_GROUP);
+
+  constructor(metrics: DistributorMetrics) {
+    this.#metrics = metrics;
+  }
+
+  /**
+   * Adds `bytes` to the received-bytes counter of each group.
+   *
+   * @param labels - the metric labels. `type` is the profile name, and the caller must limit its
+   *   cardinality.
+   */
+  received(groups: readonly string[], labels: { type: string; tenant: string }, bytes: number): void {
+    for (const usage_group of this.#labelsOf(labels.tenant, groups))
+      this.#metrics.usageGroupReceivedBytes.inc({ ...labels, usage_group }, bytes);
+  }
+
+  discarded(groups: readonly string[], labels: { reason: string; tenant: string }, bytes: number): void {
+    for (const usage_group of this.#labelsOf(labels.tenant, groups))
+      this.#metrics.usageGroupDiscardedBytes.inc({ ...labels, usage_group }, bytes);
+  }
+
+  #labelsOf(tenant: string, groups: readonly string[]): Iterable<string> {
+    if (groups.length === 0) return [NO_GROUP];
+    // All groups beyond `MAX_GROUPS` map to the same label value. Deduplicate the values so that
+    // the bytes are added to that counter only once.
+    return new Set(groups.map((group) => this.#names.of(tenant, group)));
+  }
+}
+
+/** The maximum number of tenants whose label values are tracked. */
+const MAX_TENANTS = 10_000;
+
+/**
+ * Limits the cardinality of a metric label for each tenant. A tenant's first `capacity` distinct
+ * values are kept, and any further values are replaced with `overflow`. One tenant cannot use up
+ * another tenant's quota.
+ */
+class TenantLabelLimiter {
+  readonly #capacity: number;
+  readonly #overflow: string;
+  readonly #names = new Map<string, BoundedLabel>();
+
+  constructor(capacity: number, overflow = "other") {
+    this.#capacity = capacity;
+    this.#overflow = overflow;
+  }
+
+  of(tenant: string, value: string): string {
+    let names = this.#names.get(tenant);
+    if (!names) {
+      if (this.#names.size >= MAX_TENANTS) this.#names.clear();
+      this.#names.set(tenant, (names = new BoundedLabel(this.#capacity, this.#overflow)));
+    }
+    return names.of(value);
   }
 }

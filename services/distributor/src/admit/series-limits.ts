@@ -1,9 +1,8 @@
 import { ThrottledError } from "@hearth/errors";
 import type { TenantLimits } from "@hearth/limits";
 import { readColumnsHeader } from "@hearth/profile";
-import type { Clock } from "@hearth/runtime";
-import type { PreparedBatch } from "../prepare/prepared-batch.ts";
-import { ActiveItems, type LimitErrorFactory } from "./active-items.ts";
+import { RecentMap, scaledLimit, type Clock } from "@hearth/runtime";
+import type { PreparedBatch } from "../prepare/batch.ts";
 
 /** How long a client should wait before retrying a push that {@link SeriesLimits} rejected. */
 const RETRY_AFTER_MS = 60_000;
@@ -79,3 +78,74 @@ const tooManyProfileTypes = tooMany({
   key: "max_profile_types_per_tenant",
   advice: "move variable parts of names into labels",
 });
+
+/**
+ * How long an item stays active after it was last pushed. Expiry is approximate, so an item may
+ * stay active for up to twice this time.
+ */
+const ACTIVE_MS = 10 * 60_000;
+/** The memory for tracking up to 100,000 tenants. It excludes their items, which `limit` bounds. */
+const TENANTS_BYTES = 64 * 2 ** 20;
+const TENANT_BYTES = 500;
+
+/** Creates the error to return when new items would put a tenant over its limit. */
+export type LimitErrorFactory = (counts: {
+  readonly tenant: string;
+  readonly limit: number;
+  readonly active: number;
+  readonly newCount: number;
+}) => ThrottledError;
+
+/**
+ * Limits how many distinct items, such as series, a tenant can have active at once. When the tenant
+ * reaches the limit, new items are rejected, but items that are already active are still accepted.
+ * Tenants without a limit are not tracked, which keeps memory usage bounded.
+ */
+export class ActiveItems {
+  readonly #clock: Clock;
+  readonly #limitError: LimitErrorFactory;
+  readonly #tenants = new RecentMap<string, RecentMap<string, true>>(scaledLimit(TENANTS_BYTES));
+
+  constructor(deps: { clock: Clock; limitError: LimitErrorFactory }) {
+    this.#clock = deps.clock;
+    this.#limitError = deps.limitError;
+  }
+
+  /**
+   * Admits a profile's items if they all fit within the tenant's limit. Otherwise, none are
+   * admitted.
+   *
+   * @param limit - the maximum number of active items; 0 means no limit.
+   * @param items - returns the items, and is called only if there is a limit. Items are strings
+   *   because JavaScript hashes numbers predictably, so numeric items would let a client force hash
+   *   collisions.
+   * @param admitRest - checks any remaining limits. If it returns an error, the items are not
+   *   recorded.
+   * @returns an error if the profile is rejected, or undefined if it is admitted.
+   */
+  admit(
+    tenant: string,
+    limit: number,
+    items: () => Iterable<string>,
+    admitRest?: () => ThrottledError | undefined,
+  ): ThrottledError | undefined {
+    if (limit === 0) {
+      this.#tenants.delete(tenant);
+      return admitRest?.();
+    }
+    const nowMs = this.#clock.monotonicMs();
+    this.#tenants.expire(nowMs, ACTIVE_MS);
+    const active = this.#tenants.peek(tenant) ?? new RecentMap<string, true>(Infinity);
+    active.expire(nowMs, ACTIVE_MS);
+    const distinct = new Set(items());
+    let newCount = 0;
+    for (const item of distinct) if (active.peek(item) === undefined) newCount++;
+    if (newCount > 0 && active.size + newCount > limit)
+      return this.#limitError({ tenant, limit, active: active.size, newCount });
+    const rejection = admitRest?.();
+    if (rejection) return rejection;
+    for (const item of distinct) active.set(item, true, 0);
+    this.#tenants.set(tenant, active, TENANT_BYTES);
+    return undefined;
+  }
+}

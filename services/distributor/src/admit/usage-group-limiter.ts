@@ -1,7 +1,6 @@
 import type { ThrottledError } from "@hearth/errors";
 import type { Random } from "@hearth/runtime";
-import type { MeteringDecision } from "../prepare/metering/evaluate-series.ts";
-import type { MeteringTask } from "../prepare/metering/metering-task.ts";
+import type { MeteringDecision, MeteringTask } from "../prepare/metering/usage-groups.ts";
 import type { EvaluatedProfile } from "../prepare/otlp/evaluate-export.ts";
 import type { Push } from "./admission.ts";
 import type { IngestionQuota } from "./ingestion-quota.ts";

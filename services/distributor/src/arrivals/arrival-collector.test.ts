@@ -9,7 +9,7 @@ import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import { ArrivalCollector } from "./arrival-collector.ts";
 import { ArrivalLog } from "./arrival-log.ts";
-import { ArrivalStreams } from "./arrival-streams.ts";
+import { ArrivalStreams } from "./arrivals-service.ts";
 import { groupProfiles } from "./group-profiles.ts";
 
 interface Sent {

@@ -9,8 +9,7 @@ import {
 } from "@hearth/proto/hearth/v1";
 import { toConnectError } from "@hearth/rpc";
 import { type Clock, yieldToEventLoop, KeyedSemaphore } from "@hearth/runtime";
-import { decodeCursor, encodeCursor } from "./cursor.ts";
-import { selectArrivals, summarizeLogs, type LogSummary } from "./merge-logs.ts";
+import { decodeCursor, encodeCursor, selectArrivals, summarizeLogs, type LogSummary } from "./merge-logs.ts";
 
 export interface KnownDistributors {
   readonly members: readonly { readonly address: string; readonly transport: Transport }[];

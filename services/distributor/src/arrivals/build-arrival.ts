@@ -1,7 +1,7 @@
 import { problemOf } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 import type { Arrival } from "@hearth/proto/hearth/v1";
-import { outcomeOf } from "./explanations.ts";
+import { outcomeOf } from "./report.ts";
 import type { ProfileGroup } from "./group-profiles.ts";
 
 /** Describes who sent a request, to which endpoint and in which format. */

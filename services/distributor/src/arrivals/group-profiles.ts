@@ -2,8 +2,14 @@ import { Code, DomainError, rejectionOf } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 import type { RequestFailure } from "@hearth/server";
-import { explainDrop, NO_PROBLEM, outcomeOf, type Explanation } from "./explanations.ts";
-import type { ArrivalReport, ReportedProfile } from "./report.ts";
+import {
+  explainDrop,
+  NO_PROBLEM,
+  outcomeOf,
+  type ArrivalReport,
+  type Explanation,
+  type ReportedProfile,
+} from "./report.ts";
 
 /** The profiles in a request that share a service, and a reason if they were not stored. */
 export interface ProfileGroup extends Explanation {

@@ -5,14 +5,14 @@ import {
   isStorageFailure,
   problemOf,
   rejectionOf,
+  ResourceExhaustedError,
+  RETRY_AFTER_MS,
   UnavailableError,
 } from "@hearth/errors";
 import type { PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
 import { deadline, runningMs, type Clock } from "@hearth/runtime";
-import { unavailable } from "../errors.ts";
+import { invalidRequest, unavailable } from "../errors.ts";
 import type { Batch, StoreOutcome } from "../prepare/batch.ts";
-import { attemptTimeoutMs } from "./attempt-timeout.ts";
-import { batchError } from "./batch-error.ts";
 import type { KnownWriter } from "./writer-client.ts";
 
 /** Maximum number of segment writers to try for one request. */
@@ -140,4 +140,54 @@ function writerFailure(cause: unknown): DomainError {
   const isOutage = cause instanceof UnavailableError || cause instanceof DeadlineExceededError;
   const why = isOutage ? `: ${problemOf(rejectionOf(cause))}` : "";
   return unavailable(`no segment writer could store the profiles${why}`, { cause });
+}
+
+/**
+ * The shortest time we wait for a segment writer before trying another. A write takes about a
+ * second on a busy system, so a shorter timeout would cause needless retries.
+ */
+const MIN_ATTEMPT_MS = 1000;
+
+/**
+ * Returns how long to wait for a segment writer before moving on to the next writer. Normally we
+ * wait for half of the remaining time. That is usually enough for a slow writer, and still leaves
+ * time to fail over even if several writers hang. We wait for all of the remaining time if this is
+ * the last writer, or if half would be less than `MIN_ATTEMPT_MS`.
+ *
+ * @param remainingMs - the time left until the request's deadline.
+ * @param writersLeft - the number of writers not yet tried, including the current writer (so at
+ *   least 1).
+ */
+export function attemptTimeoutMs({
+  remainingMs,
+  writersLeft,
+}: {
+  readonly remainingMs: number;
+  readonly writersLeft: number;
+}): number {
+  const halfMs = remainingMs / 2;
+  return writersLeft > 1 && halfMs >= MIN_ATTEMPT_MS ? halfMs : Math.max(0, remainingMs);
+}
+
+/**
+ * Converts a batch failure reported by a segment writer into an error for the client.
+ *
+ * @param code - the Connect error code that the writer sent, which may be a code we do not
+ *   recognize.
+ */
+function batchError(code: number, message: string): DomainError {
+  switch (code) {
+    case Code.InvalidArgument:
+      return invalidRequest(message);
+    case Code.ResourceExhausted:
+      return new ResourceExhaustedError(message, { retryAfterMs: RETRY_AFTER_MS });
+    case Code.Unavailable:
+      return new UnavailableError(message, { retryAfterMs: RETRY_AFTER_MS });
+    case Code.DeadlineExceeded:
+      return new DeadlineExceededError(message);
+    default:
+      // Any other code indicates a problem in the segment writer. Tell the client to retry, without
+      // exposing the internal details.
+      return unavailable("a segment writer could not store the profiles", { cause: new Error(message) });
+  }
 }

@@ -1,11 +1,13 @@
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { Arena } from "@hearth/columns";
-import { evaluatorOf, type MeteringTask } from "./metering/metering-task.ts";
+import { DEMANGLER_FILE, ProfileNames } from "@hearth/elf/names";
+import { encodeBatches, type PreparedBatch } from "./batch.ts";
+import { evaluatorOf, type MeteringTask } from "./metering/usage-groups.ts";
 import { ExpansionBudget } from "./pprof/expansion-budget.ts";
 import type { PrepareInput } from "./pprof/prepare-input.ts";
 import { preparePprof } from "./pprof/prepare-pprof.ts";
 import type { PreparedProfile, RejectedProfile } from "./pprof/prepared-profile.ts";
-import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
-import { profileNames } from "./profile-names.ts";
 import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
 
 /** A set of profiles from one tenant, prepared together by a worker thread. */
@@ -56,3 +58,8 @@ export function profilePreparer(
     return { ...profile, batches };
   };
 }
+
+/** All tasks of a thread share the demangler and the names that it has seen. */
+export const profileNames = new ProfileNames(() =>
+  readFileSync(createRequire(import.meta.url).resolve(DEMANGLER_FILE)),
+);

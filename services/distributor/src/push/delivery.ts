@@ -6,17 +6,14 @@ import type { UsageGroupLimiter } from "../admit/usage-group-limiter.ts";
 import type { ProfileCounters } from "../admit/profile-counters.ts";
 import { SeriesLimits } from "../admit/series-limits.ts";
 import type { ArrivalReport } from "../arrivals/report.ts";
-import type { Aggregator } from "../deliver/aggregation/aggregator.ts";
-import { isAggregated, keyedBatches } from "../deliver/aggregation/keyed-batch.ts";
+import { isAggregated, keyedBatches, type Aggregator } from "../deliver/aggregator.ts";
 import type { BatchSender } from "../deliver/batch-sender.ts";
-import type { StoreOutcome } from "../prepare/batch.ts";
+import type { PreparedBatch, StoreOutcome } from "../prepare/batch.ts";
 import { uploadIdOf } from "../prepare/pprof/prepare-input.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
-import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import type { AssignProfileIds } from "./retry-detector.ts";
-import { batchesOf, type Prepared } from "./prepared.ts";
+import { batchesOf, reportBatches, type Prepared } from "./prepared.ts";
 import type { PushOutcomes } from "./push-outcome.ts";
-import { reportBatches } from "./reported-profile.ts";
 
 export interface DeliveryDeps {
   readonly sender: BatchSender;

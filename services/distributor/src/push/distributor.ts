@@ -8,8 +8,15 @@ import {
 import { estimateDecompressedBytes } from "@hearth/formats/pprof";
 import type { LimitsSource } from "@hearth/limits";
 import { deadline, type Random } from "@hearth/runtime";
-import { Admission, checkProfileCount, estimateChargedBytes, type Push } from "../admit/admission.ts";
-import { bodyLimitOf, pprofFormLimitOf, type BodyLimit } from "../admit/body-limit.ts";
+import {
+  Admission,
+  bodyLimitOf,
+  checkProfileCount,
+  estimateChargedBytes,
+  pprofFormLimitOf,
+  type BodyLimit,
+  type Push,
+} from "../admit/admission.ts";
 import { IngestionQuota } from "../admit/ingestion-quota.ts";
 import { UsageGroupLimiter } from "../admit/usage-group-limiter.ts";
 import { ProfileCounters } from "../admit/profile-counters.ts";
@@ -23,11 +30,18 @@ import type { Preparer } from "../prepare/worker/preparer.ts";
 import { Delivery, settled, type Checked, type DeliveryDeps, type PendingOutcome } from "./delivery.ts";
 import { copyEnds, RetryDetector, type AssignProfileIds, type TrackedPush } from "./retry-detector.ts";
 import { Preparation, type ProfilesPush } from "./preparation.ts";
-import { pushSizeOf, sizesOf, splitIntoChunks, sum, type Prepared } from "./prepared.ts";
-import { PushGroups, type Groupable } from "./push-groups.ts";
+import {
+  defectWarnings,
+  pushSizeOf,
+  reportedProfile,
+  reportRecording,
+  sizesOf,
+  splitIntoChunks,
+  sum,
+  type Prepared,
+} from "./prepared.ts";
+import { PushGroups, workBytesOf, type Groupable } from "./push-groups.ts";
 import type { ExportOutcome, PushOutcomes, RecordingOutcome } from "./push-outcome.ts";
-import { defectWarnings, reportedProfile, reportRecording } from "./reported-profile.ts";
-import { workBytesOf } from "./split-tasks.ts";
 
 export interface DistributorDeps extends DeliveryDeps {
   readonly preparer: Preparer;

@@ -1,10 +1,10 @@
 import { Code, DomainError } from "@hearth/errors";
-import type { Label } from "@hearth/labels";
 import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
+import type { Label } from "@hearth/labels";
 import { childController, type Clock } from "@hearth/runtime";
 import type { Push } from "../admit/admission.ts";
-import type { UsageGroupLimiter } from "../admit/usage-group-limiter.ts";
 import type { ProfileCounters } from "../admit/profile-counters.ts";
+import type { UsageGroupLimiter } from "../admit/usage-group-limiter.ts";
 import type { EncodedExport, PushedExport } from "../prepare/otlp/prepare-export.ts";
 import { ExpansionBudget } from "../prepare/pprof/expansion-budget.ts";
 import type { PrepareInput, PushedProfile } from "../prepare/pprof/prepare-input.ts";
@@ -13,8 +13,7 @@ import type { PushedRecording } from "../prepare/recording/pushed-recording.ts";
 import { prepareLimitsOf, relabelConfigOf } from "../prepare/tenant-rules.ts";
 import type { Preparer } from "../prepare/worker/preparer.ts";
 import { preparedOf, type Prepared, type PreparedRecording } from "./prepared.ts";
-import { mapConcurrently } from "./map-concurrently.ts";
-import { concurrencyOf, splitIntoTasks } from "./split-tasks.ts";
+import { concurrencyOf, splitIntoTasks } from "./push-groups.ts";
 
 export interface PreparationDeps {
   readonly preparer: Preparer;
@@ -184,4 +183,33 @@ function truncateOversized(input: PrepareInput): PrepareInput {
   const { body, limits } = input;
   const keptBytes = (limits.maxProfileSizeBytes || Infinity) + MAX_GZIP_OVERHEAD_BYTES + 1;
   return body.length > keptBytes ? { ...input, body: body.subarray(0, keptBytes) } : input;
+}
+
+/**
+ * Processes items in order, running at most `concurrency` at a time. That many loops each
+ * finish one item and then pick up the next, so items that are still waiting add no overhead.
+ *
+ * @returns the results, in the same order as the items.
+ * @throws the first error that occurs. No further items are started after a failure.
+ */
+export async function mapConcurrently<T, R>(
+  items: readonly T[],
+  concurrency: number,
+  run: (item: T) => Promise<R>,
+): Promise<R[]> {
+  const results = Array.from<R>({ length: items.length });
+  let next = 0;
+  const work = async (): Promise<void> => {
+    while (next < items.length) {
+      const index = next++;
+      try {
+        results[index] = await run(items[index]!);
+      } catch (error) {
+        next = items.length;
+        throw error;
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, work));
+  return results;
 }

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { saltProfileIds, profileIdsIn } from "@hearth/profile";
 import { scaledLimit, RecentMap, type Clock, type Random } from "@hearth/runtime";
 import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.ts";
-import type { PreparedBatch } from "../prepare/prepared-batch.ts";
+import type { PreparedBatch } from "../prepare/batch.ts";
 
 /*
  * Storage counts profiles with the same ID once, and an ID follows from the content. That is right

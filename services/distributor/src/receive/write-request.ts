@@ -1,11 +1,15 @@
-import { callerOf, HttpRejection, readBody } from "@hearth/server";
+import type { IncomingMessage } from "node:http";
+import { DomainError, InternalError, rejectionOf, RestatedError } from "@hearth/errors";
+import { estimateDecompressedBytes } from "@hearth/formats/pprof";
+import { isAbort, isExpected } from "@hearth/rpc";
+import { callerOf, clientSignal, countWork, HttpRejection, readBody } from "@hearth/server";
 import { tenantOfPush } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import type { BodyLimit } from "../admit/body-limit.ts";
+
+import type { BodyLimit } from "../admit/admission.ts";
 import type { Distributor } from "../push/distributor.ts";
 import type { ArtificialDelay } from "./artificial-delay.ts";
-import { chargeProfileMemory } from "./profile-memory.ts";
-import { type Mirror, MIRRORED_HEADER } from "./mirror/mirror.ts";
+import { type Mirror, MIRRORED_HEADER } from "./mirror.ts";
 
 /** Dependencies of the HTTP routes that receive profiles. */
 export interface WriteRouteDeps {
@@ -76,4 +80,58 @@ function bodyTooLarge({ bytes, key, setting }: BodyLimit): HttpRejection {
     setting,
     remedy: "send smaller requests or raise the limit",
   });
+}
+
+/** Delays the successful responses of all routes in `scope` by the tenant's artificial delay. */
+export function delayResponses(scope: FastifyInstance, deps: WriteRouteDeps): void {
+  const startsMs = new WeakMap<FastifyRequest, number>();
+  scope.addHook("onRequest", async (request) => {
+    startsMs.set(request, deps.delay.start());
+  });
+  scope.addHook("onSend", async (request, reply) => {
+    const startMs = startsMs.get(request);
+    if (startMs === undefined || reply.statusCode >= 400) return;
+    await deps.delay.wait({
+      tenant: tenantOf(request),
+      startMs,
+      signal: clientSignal(reply),
+      setHeader: (name, value) => void reply.header(name, value),
+    });
+  });
+}
+
+/**
+ * Real profiles compress far less than this. A body that claims a higher ratio most likely exceeds
+ * the size limit, and should get that error instead of a memory error, which invites a retry.
+ */
+const MAX_COUNTED_RATIO = 32;
+
+/**
+ * Charges a request for the memory that its profiles will take. A body is copied for a worker
+ * thread, which decompresses it and returns batches of about the decompressed size.
+ *
+ * @throws {ResourceExhaustedError} if requests would hold too much memory.
+ */
+export function chargeProfileMemory(
+  request: IncomingMessage | undefined,
+  bodies: readonly Uint8Array[],
+): void {
+  let sizeBytes = 0;
+  for (const body of bodies)
+    sizeBytes += body.length + Math.min(estimateDecompressedBytes(body), body.length * MAX_COUNTED_RATIO);
+  if (request) countWork(request, sizeBytes);
+}
+
+/**
+ * Rethrows the error of a push with a reason, so that the client always receives error details.
+ * Errors from general code, such as that for timeouts, threads and connections, have no reason yet.
+ */
+export function throwWithReason(error: unknown): never {
+  if (error instanceof DomainError) throw withRejection(error);
+  if (isExpected(error) || error instanceof HttpRejection || isAbort(error)) throw error;
+  throw new InternalError({ reason: "internal_error", problem: "internal error" }, { cause: error });
+}
+
+export function withRejection(error: DomainError): DomainError {
+  return error.rejection ? error : new RestatedError(error, rejectionOf(error));
 }

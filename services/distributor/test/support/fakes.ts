@@ -13,7 +13,7 @@ import { memoryLogger } from "@hearth/telemetry/testing";
 import { buildPprof, ManualClock, type PprofSketch } from "@hearth/testing";
 
 import { distributorSettings, type DistributorSettings } from "../../src/config.ts";
-import { Aggregator } from "../../src/deliver/aggregation/aggregator.ts";
+import { Aggregator } from "../../src/deliver/aggregator.ts";
 import { BatchSender } from "../../src/deliver/batch-sender.ts";
 import type { Router, SegmentWriterClient, ShardWriters } from "../../src/deliver/writer-client.ts";
 import { distributorMetrics } from "../../src/metrics.ts";

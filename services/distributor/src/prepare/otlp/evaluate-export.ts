@@ -1,9 +1,29 @@
-import type { PartAction, ProfilePart } from "@hearth/formats/otlp";
-import { labelValue } from "@hearth/labels";
-import { labelsToStore, type MeteringDecision, type SeriesEvaluator } from "../metering/evaluate-series.ts";
+import { rejection } from "@hearth/errors";
+import type {
+  ConvertedProfile,
+  PartAction,
+  ProfilePart,
+  ProfileRejection,
+  SkippedProfile,
+} from "@hearth/formats/otlp";
+import { labelValue, type Labels } from "@hearth/labels";
+import { OVERFLOW_VALUE } from "@hearth/labels/identity";
+import {
+  explainDrop,
+  STRIPPED_WARNING,
+  type DropReason,
+  type ReportedProfile,
+} from "../../arrivals/report.ts";
+import type { PreparedBatch } from "../batch.ts";
+import {
+  isStripped,
+  labelsToStore,
+  type MeteringDecision,
+  type SeriesEvaluator,
+} from "../metering/usage-groups.ts";
+import { groupByService, limitWarnings } from "../pprof/split-samples.ts";
 import type { Relabel } from "../pprof/prepare-input.ts";
 import { keepsSampleType } from "../pprof/sample-types.ts";
-import type { ExportTally } from "./export-tally.ts";
 
 /**
  * The decision of quotas and sampling on a profile in an OTLP export: keep it, strip it to its
@@ -61,4 +81,92 @@ export class ExportEvaluator {
     }
     return decision?.action === "strip" ? { totalLabels: stored } : "keep";
   }
+}
+
+type Outcome = Pick<ReportedProfile, "explanation" | "warnings">;
+
+/** This text lacks the quota's size and reset time, because only the main thread knows them. */
+const OVER_QUOTA = rejection({
+  reason: "ingest_limit_reached",
+  problem: "the quota of a usage group is used up",
+  setting: "ingestion_limit",
+});
+
+/** Beyond this many entries, rejected and dropped profiles are no longer counted by service. */
+const MAX_ENTRIES = 1000;
+
+/**
+ * Counts the profiles in an OTLP export by service and reason, for the list of arrivals, which
+ * shows users what became of their profiles. Doing this in the worker spares the main thread from
+ * receiving the labels of thousands of profiles.
+ */
+export class ExportTally {
+  readonly #entries = new Map<string, ReportedProfile & { profileCount: number }>();
+  /** The indexes of all rejected profiles, including those that the converter does not list. */
+  readonly rejected = new Set<number>();
+  /** The indexes of the profiles that sampling has reduced to their totals. */
+  readonly stripped = new Set<number>();
+  /** The number of profiles of which relabeling left nothing. */
+  relabelDroppedCount = 0;
+
+  addSkipped({ index, serviceName, why }: SkippedProfile): void {
+    const labels = [{ name: "service_name", value: serviceName }];
+    if (why === "dropped_by_relabel_rules") this.relabelDroppedCount++;
+    if (typeof why === "string") return this.addDropped(index, labels, why);
+    this.rejected.add(index);
+    this.#add(labels, { explanation: why });
+  }
+
+  addDropped(index: number, labels: Labels, reason: DropReason): void {
+    const warnings = this.stripped.has(index) ? [STRIPPED_WARNING] : [];
+    this.#add(labels, { explanation: explainDrop(reason), warnings });
+  }
+
+  addOverQuota(labels: Labels): void {
+    this.#add(labels, { explanation: OVER_QUOTA });
+  }
+
+  /** Counts each converted profile once for every service that it has. */
+  addConverted(profiles: readonly ConvertedProfile[], rejections: readonly ProfileRejection[]): void {
+    const rejectionOf = new Map(rejections.map((each) => [each.index, each]));
+    for (const { index, groups, limitedLabels } of profiles) {
+      const explanation = rejectionOf.get(index);
+      if (explanation) this.rejected.add(index);
+      for (const own of groupByService(groups).values()) {
+        const { labels } = own[0]!;
+        // `limitedLabels` had too many values somewhere in the profile, maybe in another service.
+        const limited = limitedLabels.length > 0 && own.some(hasOverflow) ? limitedLabels : [];
+        this.#add(labels, {
+          explanation,
+          warnings: isStripped(labels) ? [STRIPPED_WARNING] : limitWarnings(limited),
+        });
+      }
+    }
+  }
+
+  finish(batches: readonly PreparedBatch[]): ReportedProfile[] {
+    const batchOf = new Map(
+      batches.map(({ serviceName, profileTypes, labelNames, minTimeMs, maxTimeMs }) => [
+        serviceName,
+        { serviceName, profileTypes, labelNames, minTimeMs, maxTimeMs },
+      ]),
+    );
+    return Array.from(this.#entries.values(), (entry) => {
+      const batch = entry.explanation === undefined && batchOf.get(labelValue(entry.labels, "service_name"));
+      return batch ? { ...entry, batches: [batch] } : entry;
+    });
+  }
+
+  #add(ownLabels: Labels, action: Outcome): void {
+    const labels = action.explanation !== undefined && this.#entries.size >= MAX_ENTRIES ? [] : ownLabels;
+    const key = `${action.explanation?.reason ?? ""} ${labelValue(labels, "service_name")}`;
+    const entry = this.#entries.get(key);
+    if (entry === undefined) return void this.#entries.set(key, { ...action, labels, profileCount: 1 });
+    entry.profileCount++;
+    if (action.warnings?.length && !entry.warnings?.length) this.#entries.set(key, { ...entry, ...action });
+  }
+}
+
+function hasOverflow({ labels }: { readonly labels: Labels }): boolean {
+  return labels.some(({ value }) => value === OVERFLOW_VALUE);
 }

@@ -1,8 +1,9 @@
 import { Arena } from "@hearth/columns";
-import type { Rejection } from "@hearth/errors";
+import { shorten, type Rejection } from "@hearth/errors";
 import {
   buildServices,
   convertOtlpExport,
+  isUnknownService,
   type AttributePolicy,
   type ConvertedExport,
   type ConvertedProfile,
@@ -14,22 +15,23 @@ import type { Label, Labels } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
 import { isPreciseTime } from "@hearth/profile";
 import type { ReportedProfile } from "../../arrivals/report.ts";
-import { evaluatorOf, type MeteringTask } from "../metering/metering-task.ts";
+import { encodeBatches, type PreparedBatch } from "../batch.ts";
+import { evaluatorOf, type MeteringTask } from "../metering/usage-groups.ts";
 import { ExpansionBudget } from "../pprof/expansion-budget.ts";
-import { withOwnSymbols } from "../pprof/own-symbols.ts";
+import { withOwnSymbols } from "../pprof/build-services.ts";
 import type { PrepareLimits, Relabel } from "../pprof/prepare-input.ts";
-import type { PrepareCounts } from "../pprof/prepared-profile.ts";
-import { ProfileRejectedError } from "../pprof/rejection.ts";
+import { ProfileRejectedError, type PrepareCounts } from "../pprof/prepared-profile.ts";
 import { checkLabels, fitSampleLabels } from "../pprof/split-samples.ts";
 import { checkTime } from "../pprof/validate-profile.ts";
-import { encodeBatches, type PreparedBatch } from "../prepared-batch.ts";
-import { profileNames } from "../profile-names.ts";
+import { profileNames } from "../prepare-profiles.ts";
 import { relabelingOf, type RelabelConfig } from "../relabeling.ts";
-import { decodeExport, type ExportEncoding } from "./decode-export.ts";
-import { decompressExport, type ExportCompression } from "./decompress-export.ts";
-import { ExportTally } from "./export-tally.ts";
-import { exportWarnings } from "./export-warnings.ts";
-import { ExportEvaluator, type EvaluatedProfile } from "./evaluate-export.ts";
+import {
+  decodeExport,
+  decompressExport,
+  type ExportCompression,
+  type ExportEncoding,
+} from "./decode-export.ts";
+import { ExportEvaluator, ExportTally, type EvaluatedProfile } from "./evaluate-export.ts";
 
 /** An export of OpenTelemetry profiles, as the client sent it. */
 export interface PushedExport {
@@ -246,4 +248,21 @@ function rejectionOr<T>(check: () => T): T | Rejection {
     if (!(error instanceof ProfileRejectedError)) throw error;
     return error.rejection;
   }
+}
+
+/**
+ * Returns advice for the sender of an OTLP export that was stored under the given service names.
+ *
+ * We warn only about an export with a single service. A profiler that covers a whole machine always
+ * sees unnamed processes, which must not share one name, and a warning about those would make the
+ * OpenTelemetry Collector log it every few seconds.
+ */
+function exportWarnings(serviceNames: readonly string[]): readonly string[] {
+  const [first, ...others] = serviceNames;
+  if (first === undefined || others.length > 0 || !isUnknownService(first)) return [];
+  return [
+    `the export has no service name, so its profiles are stored as ${shorten(first)}; ` +
+      "set the resource attribute service.name (OTEL_SERVICE_NAME in SDKs, the k8sattributes or resource " +
+      "processor in a Collector), or add ?name=my-service to the URL (PYROSCOPE_SERVER_ADDRESS in the Java agent)",
+  ];
 }

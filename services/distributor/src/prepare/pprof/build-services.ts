@@ -1,12 +1,17 @@
+import { heap, type Memory } from "@hearth/columns";
 import { canonicalLocations, countsSamples, type WorkingProfile } from "@hearth/formats/normalize";
 import type { ServiceColumns } from "@hearth/formats/otlp";
-import { maxFrameCount, RowBuilder, tooManyFrames, type ProfileHeader } from "@hearth/profile";
-import type { Symbols } from "@hearth/symbols";
+import {
+  maxFrameCount,
+  RowBuilder,
+  tooManyFrames,
+  type ProfileColumns,
+  type ProfileHeader,
+} from "@hearth/profile";
+import { finish, mix, pickSymbols, SlotTable, StringInterner, type Symbols } from "@hearth/symbols";
 
 import { buildSymbols } from "./build-symbols.ts";
 import { ExpansionBudget } from "./expansion-budget.ts";
-import { mergeEqualFunctions } from "./merge-equal-functions.ts";
-import { withOwnSymbols } from "./own-symbols.ts";
 import type { SampleLabels } from "./sample-labels.ts";
 import type { StoredType } from "./sample-types.ts";
 import { groupByService, type LabelGroup } from "./split-samples.ts";
@@ -124,4 +129,71 @@ function checkFrameCount({ pprof, stackLocations }: WorkingProfile, tree: StackT
   }
   const limit = maxFrameCount(stackLocations.length);
   if (frameCount > limit) throw malformed(tooManyFrames(limit));
+}
+
+/**
+ * Returns a service's profile with only the symbols that the service uses. All services in an
+ * upload start out sharing one symbol table, but their profiles are sent to different segment
+ * writers. Sending the whole table to every writer would be wasteful: in an export with 60
+ * services, each service uses only a few percent of the symbols.
+ */
+export function withOwnSymbols(profile: ProfileColumns, memory: Memory = heap): ProfileColumns {
+  const { samples } = profile;
+  const { symbols, remap } = pickSymbols(profile.symbols, samples.stacktrace, memory);
+  const stacktrace = memory.uint32(samples.count);
+  for (let i = 0; i < stacktrace.length; i++) stacktrace[i] = remap[samples.stacktrace[i]!]!;
+  return { ...profile, symbols, samples: { ...samples, stacktrace } };
+}
+
+/**
+ * Makes all lines refer to the first of several functions that renaming has made equal, such as the
+ * instances of a generic Go function. Their locations and stacks then merge like any other
+ * duplicates, so that their values are summed before negative sums are dropped.
+ */
+function mergeEqualFunctions(profile: WorkingProfile): void {
+  const { functions, lines } = profile.pprof;
+  const { name, systemName, filename, startLine, count } = functions;
+  const string = firstEqualStrings(profile);
+  const first = profile.memory.uint32(count);
+  const table = new SlotTable(count, profile.memory);
+  let index = 1;
+  const isEqual = (other: number): boolean =>
+    name[other] === name[index] &&
+    systemName[other] === systemName[index] &&
+    filename[other] === filename[index] &&
+    startLine[other] === startLine[index];
+  for (; index < count; index++) {
+    name[index] = string[name[index]!]!;
+    systemName[index] = string[systemName[index]!]!;
+    filename[index] = string[filename[index]!]!;
+    const hash = finish(
+      mix(mix(mix(mix(0, name[index]!), systemName[index]!), filename[index]!), startLine[index]!),
+    );
+    const known = table.find(hash, isEqual);
+    if (known < 0) table.put(hash, index);
+    first[index] = known < 0 ? index : known;
+  }
+  if (table.count === count - 1) return;
+  const { functionIndex } = lines;
+  for (let line = 0; line < lines.count; line++) functionIndex[line] = first[functionIndex[line]!]!;
+}
+
+/**
+ * Maps each string to the first one that has become equal to it, or to itself. To save time, we
+ * compare only strings that have the same length as some rewritten string.
+ */
+function firstEqualStrings(profile: WorkingProfile): Uint32Array {
+  const { bytes, stringStart, stringEnd, stringCount, changedStrings, memory } = profile;
+  const lengths = new Set(changedStrings.map((index) => stringEnd[index]! - stringStart[index]!));
+  const interner = new StringInterner(memory, changedStrings.length);
+  const firstOfId = memory.uint32(stringCount + 1);
+  const first = memory.uint32(stringCount);
+  for (let index = 1; index < stringCount; index++) {
+    const start = stringStart[index]!;
+    const end = stringEnd[index]!;
+    first[index] = lengths.has(end - start)
+      ? (firstOfId[interner.intern(bytes, start, end)] ||= index)
+      : index;
+  }
+  return first;
 }

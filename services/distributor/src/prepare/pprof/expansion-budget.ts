@@ -1,6 +1,6 @@
 import type { Labels } from "@hearth/labels";
 
-import { ProfileRejectedError } from "./rejection.ts";
+import { ProfileRejectedError } from "./prepared-profile.ts";
 
 /**
  * The minimum expansion budget, which even the smallest upload gets. It is enough for a profile

@@ -1,36 +1,50 @@
 import { heap, type Memory } from "@hearth/columns";
-import { labelValue, reduceSessionId, sortLabels, type Labels } from "@hearth/labels";
+import { InvalidArgumentError, rejection, type Rejection } from "@hearth/errors";
 import {
   checkNotEmpty,
+  InvalidPprofError,
   normalizePprof,
   openPprof,
   type Demangle,
   type NormalizeResult,
   type WorkingProfile,
 } from "@hearth/formats/normalize";
-import { gunzipBounded, gunzipOnce, isGzip, ProfileTooLargeError } from "@hearth/formats/pprof";
+import {
+  gunzipBounded,
+  gunzipOnce,
+  isGzip,
+  ProfileTooLargeError,
+  type PprofProfile,
+} from "@hearth/formats/pprof";
+import { labelValue, reduceSessionId, sortLabels, type Labels } from "@hearth/labels";
 import { isPreciseTime, profileIdOf, type ProfileHeader, type TypeAndUnit } from "@hearth/profile";
 import { scaledLimit, releaseBytes } from "@hearth/runtime";
 import { askForMemory } from "@hearth/worker-pool";
 
-import { labelsToStore, type SeriesEvaluator, type MeteringDecision } from "../metering/evaluate-series.ts";
-import { limitWarnings } from "./limit-warnings.ts";
+import { labelsToStore, type MeteringDecision, type SeriesEvaluator } from "../metering/usage-groups.ts";
 import { buildServices } from "./build-services.ts";
-import { checkProfileTypes } from "./check-profile-types.ts";
-import { checkTotals } from "./check-totals.ts";
-import { coveredTime, type CoveredTime } from "./covered-time.ts";
-import { applyIngestHints, isDotnet, withProfileName } from "./ingest-hints.ts";
-import { emptyResult } from "./left-out.ts";
+import {
+  applyIngestHints,
+  coveredTime,
+  isDotnet,
+  withProfileName,
+  type CoveredTime,
+} from "./ingest-hints.ts";
 import { uploadIdOf, type PrepareInput, type Relabel, type Relabeling } from "./prepare-input.ts";
-import type { PrepareOutcome, PreparedProfile } from "./prepared-profile.ts";
-import { profileRejection } from "./profile-rejection.ts";
+import { ProfileRejectedError, type PreparedProfile, type PrepareOutcome } from "./prepared-profile.ts";
+import { selectSamples, stripSamples, truncateStacks } from "./reduce-samples.ts";
 import { readSampleLabels, weighLabelSets } from "./sample-labels.ts";
 import { renameSampleTypes, storedTypes } from "./sample-types.ts";
-import { selectSamples } from "./select-samples.ts";
-import { checkDistinctNames, checkLabels, splitSamples } from "./split-samples.ts";
-import { stripSamples } from "./strip-samples.ts";
-import { truncateStacks } from "./truncate-stacks.ts";
-import { checkLimits, checkSampleTypes, checkTime, malformed, profileTooLarge } from "./validate-profile.ts";
+import { checkDistinctNames, checkLabels, limitWarnings, splitSamples } from "./split-samples.ts";
+import {
+  checkLimits,
+  checkProfileTypes,
+  checkSampleTypes,
+  checkTime,
+  checkTotals,
+  malformed,
+  profileTooLarge,
+} from "./validate-profile.ts";
 
 /** The maximum profile size for tenants that have no size limit of their own. */
 const MAX_PROFILE_SIZE_BYTES = 256 << 20;
@@ -254,4 +268,44 @@ function headerOf(
  */
 function seriesBytesOf(labels: Labels): number {
   return labels.reduce((sum, { name, value }) => sum + 2 * (name.length + value.length), SERIES_BYTES);
+}
+
+/**
+ * Says why a profile is rejected, given the error that ended its preparation.
+ *
+ * @throws `error` itself, if the profile is not at fault.
+ */
+export function profileRejection(error: unknown): Rejection & { readonly isUnreadable: boolean } {
+  if (!(error instanceof InvalidArgumentError)) throw error;
+  // The general protobuf decoders throw errors without a rejection reason, so we supply one.
+  const stated = error.rejection ?? rejection({ reason: "malformed_profile", problem: error.message });
+  const isInvalid = error instanceof ProfileRejectedError || error instanceof InvalidPprofError;
+  return { ...stated, isUnreadable: !isInvalid };
+}
+
+/** Creates an empty result for a profile that sampling has dropped, or a quota has rejected. */
+function emptyResult(
+  metering: MeteringDecision | undefined,
+  profile: { readonly labels: Labels; readonly pprof: PprofProfile; readonly payload: Uint8Array },
+): PreparedProfile {
+  const counts = {
+    decompressedSizeBytes: profile.payload.length,
+    profileName: labelValue(profile.labels, "__name__"),
+    language: "",
+    receivedSamples: profile.pprof.samples.count,
+    negativeValues: 0,
+    zeroSamples: 0,
+    danglingReferences: 0,
+    relabelDroppedSamples: 0,
+    droppedSampleTypes: 0,
+    numericLabels: 0,
+    truncatedLabels: 0,
+    droppedLabels: 0,
+    badSpanIds: 0,
+    truncatedStacks: 0,
+    truncatedStrings: 0,
+    repairedStrings: 0,
+    repairedStacks: 0,
+  };
+  return { type: "prepared", services: [], counts, metering };
 }

@@ -1,7 +1,7 @@
-import type { Rejection } from "@hearth/errors";
+import { RejectedError, type Rejection } from "@hearth/errors";
 import type { NormalizeResult } from "@hearth/formats/normalize";
 import type { ServiceColumns } from "@hearth/formats/otlp";
-import type { MeteringDecision } from "../metering/evaluate-series.ts";
+import type { MeteringDecision } from "../metering/usage-groups.ts";
 
 /** Result of preparing a pushed profile. */
 export type PrepareOutcome = PreparedProfile | RejectedProfile;
@@ -67,3 +67,9 @@ export interface PrepareCounts extends NormalizeResult {
   /** The number of stacks that were truncated because they were too deep. */
   readonly truncatedStacks: number;
 }
+
+/**
+ * Thrown when a profile could be read, but is invalid or violates one of its tenant's limits. No
+ * part of the profile is stored.
+ */
+export class ProfileRejectedError extends RejectedError {}

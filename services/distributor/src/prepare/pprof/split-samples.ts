@@ -14,11 +14,12 @@ import {
   type Labels,
   type LimitedSets,
 } from "@hearth/labels";
+import { OVERFLOW_VALUE } from "@hearth/labels/identity";
 import { seriesKey, withoutReplacedLabels } from "@hearth/profile";
 
 import { ExpansionBudget } from "./expansion-budget.ts";
 import type { PrepareLimits, Relabeling } from "./prepare-input.ts";
-import { ProfileRejectedError } from "./rejection.ts";
+import { ProfileRejectedError } from "./prepared-profile.ts";
 
 /** A group of samples that share a label set. */
 export interface LabelGroup {
@@ -225,4 +226,19 @@ export function groupByService<G extends { readonly labels: Labels }>(
   groups: readonly G[],
 ): Map<string, G[]> {
   return Map.groupBy(groups, ({ labels }) => labelValue(labels, "service_name"));
+}
+
+const MAX_WARNED_LABELS = 5;
+
+/** Returns a warning that names the sample labels with too many values, if there are any. */
+export function limitWarnings(names: readonly string[]): string[] {
+  if (names.length === 0) return [];
+  const listed = names
+    .toSorted()
+    .slice(0, MAX_WARNED_LABELS)
+    .map((name) => shorten(name));
+  return [
+    `sample labels have too many values: ${listed.join(", ")}${names.length > MAX_WARNED_LABELS ? " and more" : ""}; ` +
+      `all but the heaviest were stored as ${OVERFLOW_VALUE} (-validation.max-sample-label-values)`,
+  ];
 }

@@ -1,12 +1,19 @@
+import { WORD, type ExactColumn } from "@hearth/columns";
 import { formatDuration } from "@hearth/config";
 import type { WorkingProfile } from "@hearth/formats/normalize";
-import { formatLabels, type Labels } from "@hearth/labels";
-
 import type { PprofProfile } from "@hearth/formats/pprof";
-import { validateTypeLength } from "@hearth/profile";
+import { formatLabels, labelValue, type Labels } from "@hearth/labels";
+import {
+  MAX_PROFILE_TYPES_BYTES,
+  validateProfileTotal,
+  validateTypeLength,
+  type ProfileHeader,
+} from "@hearth/profile";
 
 import type { PrepareLimits } from "./prepare-input.ts";
-import { ProfileRejectedError } from "./rejection.ts";
+import { ProfileRejectedError } from "./prepared-profile.ts";
+import type { StoredType } from "./sample-types.ts";
+import type { LabelGroup } from "./split-samples.ts";
 
 const NANOS_PER_MS = 1_000_000n;
 /**
@@ -146,4 +153,59 @@ function greatestLength(ends: Uint32Array): number {
 /** Creates the error for a profile that is invalid regardless of its tenant's limits. */
 export function malformed(problem: string, remedy?: string): ProfileRejectedError {
   return new ProfileRejectedError({ reason: "malformed_profile", problem, remedy });
+}
+
+/**
+ * Checks that a profile's type IDs take up at most {@link MAX_PROFILE_TYPES_BYTES} in total.
+ *
+ * @throws {ProfileRejectedError} if the limit is exceeded.
+ */
+export function checkProfileTypes(
+  groups: readonly LabelGroup[],
+  { sampleTypes, periodType }: Pick<ProfileHeader, "sampleTypes" | "periodType">,
+): void {
+  const names = new Set(groups.map(({ labels }) => labelValue(labels, "__name__")));
+  const periodBytes = bytesOf(periodType?.type ?? "", periodType?.unit ?? "");
+  let sizeBytes = sampleTypes.length * bytesOf(...names);
+  for (const { type, unit } of sampleTypes)
+    sizeBytes += names.size * (bytesOf(type, unit) + periodBytes + "::::".length);
+  if (sizeBytes <= MAX_PROFILE_TYPES_BYTES) return;
+  throw malformed(
+    `the profile types have ${sizeBytes} bytes in total: names=${names.size} sample_types=${sampleTypes.length}; ` +
+      `at most ${MAX_PROFILE_TYPES_BYTES} are accepted`,
+    "send fewer sample types or shorter names, and move variable parts into labels",
+  );
+}
+
+function bytesOf(...texts: readonly string[]): number {
+  return texts.reduce((sum, text) => sum + Buffer.byteLength(text), 0);
+}
+
+/**
+ * Checks that the profile's total for each sample type leaves enough headroom to sum many profiles
+ * without overflow.
+ *
+ * @throws {ProfileRejectedError} if a total is too large.
+ */
+export function checkTotals({ pprof }: WorkingProfile, types: readonly StoredType[]): void {
+  const { samples, sampleTypes } = pprof;
+  for (const type of types) {
+    let total = 0;
+    for (const column of type.columns) total += sumOfPositive(samples.value, column, sampleTypes.length);
+    const violation = validateProfileTotal(type, total);
+    if (violation !== undefined) throw new ProfileRejectedError(violation);
+  }
+}
+
+/**
+ * Sums the values at indexes `first`, `first + step` and so on, skipping negative values. The
+ * result is rounded to double precision.
+ */
+function sumOfPositive({ low, high }: ExactColumn, first: number, step: number): number {
+  let sum = 0;
+  for (let at = first; at < low.length; at += step) {
+    if (low[at]! > 0) sum += low[at]!;
+    if (high !== undefined && high[at]! > 0) sum += high[at]! * WORD;
+  }
+  return sum;
 }

@@ -5,7 +5,7 @@ import { releaseTransferred } from "@hearth/runtime";
 import { askForMemory, reportProgress, transferring, workerTask } from "@hearth/worker-pool";
 import { prepareExport, type ExportTask } from "../otlp/prepare-export.ts";
 import { prepareProfiles, type PrepareTask } from "../prepare-profiles.ts";
-import { buffersOf } from "../prepared-batch.ts";
+import { buffersOf } from "../batch.ts";
 import { prepareRecording, type RecordingTask } from "../recording/prepare-recording.ts";
 import { pushRequestToBinary } from "./push-request.ts";
 import { sumProfiles } from "./sum-profiles.ts";

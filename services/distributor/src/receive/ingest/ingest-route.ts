@@ -6,13 +6,13 @@ import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { seriesLabels } from "../../prepare/recording/pushed-recording.ts";
 import { requestError } from "../../push/push-outcome.ts";
 import { UnreadableProfileError } from "../../errors.ts";
-import { delayResponses } from "../delay-responses.ts";
-import { throwWithReason } from "../explain-error.ts";
 import {
+  delayResponses,
   mirrorFor,
   readBodiesAsBytes,
   rejectByHeaders,
   tenantOf,
+  throwWithReason,
   type WriteRouteDeps,
 } from "../write-request.ts";
 import { parseIngestParameters } from "./ingest-parameters.ts";

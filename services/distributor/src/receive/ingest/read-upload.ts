@@ -1,7 +1,7 @@
 import { RejectedError, shorten } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { FastifyRequest } from "fastify";
-import type { BodyLimit } from "../../admit/body-limit.ts";
+import type { BodyLimit } from "../../admit/admission.ts";
 import { invalidRequest, UnreadableProfileError } from "../../errors.ts";
 import type { PushedProfile } from "../../prepare/pprof/prepare-input.ts";
 import {
@@ -9,7 +9,7 @@ import {
   type PushedRecording,
   type UploadDescription,
 } from "../../prepare/recording/pushed-recording.ts";
-import { bodyCopy, formCopy, type RequestCopy } from "../mirror/request-copy.ts";
+import { bodyCopy, formCopy, type RequestCopy } from "../mirror.ts";
 import { bodyOf } from "../write-request.ts";
 import { type IngestForm, parseForm, parseSampleTypeConfig } from "./ingest-form.ts";
 import type { IngestParameters } from "./ingest-parameters.ts";

@@ -1,20 +1,31 @@
-import { toBinary, type MessageShape } from "@bufbuild/protobuf";
+import {
+  create,
+  createFileRegistry,
+  toBinary,
+  type DescMessage,
+  type DescService,
+  type MessageShape,
+} from "@bufbuild/protobuf";
+import {
+  FieldDescriptorProto_Label as FieldLabel,
+  FieldDescriptorProto_Type as FieldType,
+  FileDescriptorProtoSchema,
+} from "@bufbuild/protobuf/wkt";
 import type { HandlerContext } from "@connectrpc/connect";
-import type { ExportProfilesServiceResponse } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
+import { invariant } from "@hearth/errors";
+import {
+  ProfilesService,
+  type ExportProfilesServiceResponse,
+} from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { implement, receivedMessageKey, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import { incomingRequestKey } from "@hearth/server";
 import { tenantOfPush } from "@hearth/tenancy";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import type { Distributor } from "../../push/distributor.ts";
 import type { ArtificialDelay } from "../artificial-delay.ts";
-import { chargeProfileMemory } from "../profile-memory.ts";
-import { throwWithReason } from "../explain-error.ts";
-import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
-import { exportCopy } from "../mirror/request-copy.ts";
-import { exportResponse } from "./export-encoding.ts";
-import { partialSuccessOf } from "./partial-success.ts";
-import { checkProtocolVersion, VERSION_HEADER } from "./protocol-version.ts";
-import { rawExportSchema, rawProfilesService } from "./raw-export.ts";
+import { exportCopy, MIRRORED_HEADER, type Mirror } from "../mirror.ts";
+import { chargeProfileMemory, throwWithReason } from "../write-request.ts";
+import { checkProtocolVersion, exportResponse, partialSuccessOf, VERSION_HEADER } from "./protocol.ts";
 
 /** Size limit of a gRPC or Connect message. */
 const READ_MAX_BYTES = 100 * 2 ** 20;
@@ -66,4 +77,63 @@ export function exportService(
     decompressesZstd: true,
     checkHeaders: (headers) => checkProtocolVersion(headers.get(VERSION_HEADER)),
   });
+}
+
+/**
+ * A variant of the OpenTelemetry export service that leaves decoding to us. OpenTelemetry has
+ * changed the request layout between releases without renaming the package, so our decoder needs
+ * the original bytes to tell the layouts apart. To get those bytes, we declare the embedded
+ * messages as `bytes` fields, which have the same wire encoding.
+ */
+
+/** An `ExportProfilesServiceRequest` whose embedded messages are left as raw bytes. */
+export interface RawExport {
+  readonly resourceProfiles: readonly Uint8Array[];
+  readonly dictionary: Uint8Array;
+}
+
+const NAME = "RawExport";
+const PACKAGE = "hearth.distributor";
+
+/** Schema of {@link RawExport}. */
+const rawExportSchema: DescMessage = describeRawExport();
+
+/** `ProfilesService`, except that `Export` takes a {@link RawExport}. */
+const rawProfilesService: DescService = describeService();
+
+function describeRawExport(): DescMessage {
+  const file = create(FileDescriptorProtoSchema, {
+    name: "hearth/distributor/raw_export.proto",
+    package: PACKAGE,
+    syntax: "proto3",
+    messageType: [
+      {
+        name: NAME,
+        field: [
+          {
+            name: "resource_profiles",
+            jsonName: "resourceProfiles",
+            number: 1,
+            type: FieldType.BYTES,
+            label: FieldLabel.REPEATED,
+          },
+          {
+            name: "dictionary",
+            jsonName: "dictionary",
+            number: 2,
+            type: FieldType.BYTES,
+            label: FieldLabel.OPTIONAL,
+          },
+        ],
+      },
+    ],
+  });
+  const schema = createFileRegistry(file, () => undefined).getMessage(`${PACKAGE}.${NAME}`);
+  invariant(schema, "the file descriptor contains the message");
+  return schema;
+}
+
+function describeService(): DescService {
+  const exportMethod = { ...ProfilesService.method.export, input: rawExportSchema };
+  return { ...ProfilesService, methods: [exportMethod], method: { export: exportMethod } };
 }

@@ -1,26 +1,37 @@
 import type { IncomingMessage } from "node:http";
 import { shorten, DomainError } from "@hearth/errors";
+import type { Label } from "@hearth/labels";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { httpStatusOf, methodPath, retryAfterSeconds } from "@hearth/rpc";
 import { clientSignal, HttpRejection, needs, noteFailure } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
+import { invalidRequest } from "../../errors.ts";
 import type { ExportEncoding } from "../../prepare/otlp/decode-export.ts";
-import { delayResponses } from "../delay-responses.ts";
-import { throwWithReason, withRejection } from "../explain-error.ts";
-import { exportCopy } from "../mirror/request-copy.ts";
+import { parseApplicationName } from "../ingest/ingest-parameters.ts";
+import { exportCopy } from "../mirror.ts";
 import {
   bodyOf,
+  delayResponses,
   mirrorFor,
   readBodiesAsBytes,
   rejectByHeaders,
   tenantOf,
+  throwWithReason,
+  withRejection,
   type WriteRouteDeps,
 } from "../write-request.ts";
-import { defaultAttributesOf } from "./default-attributes.ts";
-import { compressionOf, encodeResponse, encodeStatus, encodingOf, mediaTypeOf } from "./export-encoding.ts";
-import { partialSuccessOf, type PartialSuccess } from "./partial-success.ts";
-import { checkProtocolVersion, VERSION_HEADER } from "./protocol-version.ts";
+import {
+  checkProtocolVersion,
+  compressionOf,
+  encodeResponse,
+  encodeStatus,
+  encodingOf,
+  mediaTypeOf,
+  partialSuccessOf,
+  VERSION_HEADER,
+  type PartialSuccess,
+} from "./protocol.ts";
 
 /**
  * The URL path of the Export RPC. Clients may also send OTLP/HTTP requests to this path, and we
@@ -115,4 +126,26 @@ function unsupportedType(contentType: string | undefined): HttpRejection {
     problem: `content-type is not supported: ${shorten(contentType ?? "none")}`,
     remedy: "use application/x-protobuf or application/json",
   });
+}
+
+/** The limit on labels in `name`. Each label is added to every resource of an export. */
+const MAX_NAME_LABELS = 30;
+
+/**
+ * Turns the `name` parameter of an OTLP/HTTP request into default resource attributes. The Java
+ * agent and async-profiler send no resource at all, so the URL is the one place where their users
+ * can name the service. The syntax is that of `/ingest`: `service{key=value}`.
+ *
+ * @throws {RejectedError} if the name is malformed or has too many labels.
+ */
+function defaultAttributesOf(name: string | undefined): readonly Label[] {
+  if (name === undefined) return [];
+  const { service, tags } = parseApplicationName(name);
+  if (tags.length > MAX_NAME_LABELS)
+    throw invalidRequest(
+      `name has ${tags.length} labels, and the limit is ${MAX_NAME_LABELS}`,
+      "send fewer labels",
+    );
+  const tagged = tags.find((tag) => tag.name === "service_name" && tag.value !== "");
+  return [{ name: "service.name", value: tagged?.value ?? service }, ...tags];
 }

@@ -1,14 +1,13 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
-import { describe, expect, it } from "@jest/globals";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
+import { describe, expect, it } from "@jest/globals";
 
-import { distributorMetrics } from "../../metrics.ts";
-import { Mirror } from "./mirror.ts";
-import { bodyCopy } from "./request-copy.ts";
+import { distributorMetrics } from "../metrics.ts";
+import { bodyCopy, Mirror } from "./mirror.ts";
 
 describe("Mirror", () => {
   it("uses its own credentials, and bounds memory and time if the other server hangs", async () => {

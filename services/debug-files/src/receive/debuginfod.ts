@@ -1,9 +1,10 @@
-import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import type { Readable } from "node:stream";
+import { InvalidArgumentError, ResourceExhaustedError, UnavailableError } from "@hearth/errors";
 import type { BuildLocation } from "@hearth/object-store";
-import { deadline, limitBytes } from "@hearth/runtime";
+import { outboundPool } from "@hearth/rpc/outbound";
+import { deadline, limitBytes, type Clock } from "@hearth/runtime";
 import { BinaryQueue, type BinaryQueueDeps } from "./binary-queue.ts";
 import { debuginfodUrlsOf, type DebugInfoSettings } from "./config.ts";
-import { DebuginfodServer } from "./debuginfod-server.ts";
 import { uploadTimeoutMs } from "./uploads.ts";
 
 /** How long we remember that a file is stored or missing, and how soon we look again otherwise. */
@@ -108,5 +109,70 @@ export class DebuginfodFetcher extends BinaryQueue {
     if (stop.aborted) throw error;
     this.deps.logger.warn("cannot fetch debug information from debuginfod", { ...logFields, error });
     return error instanceof InvalidArgumentError || error instanceof ResourceExhaustedError;
+  }
+}
+
+/** After this many failures in a row, a server is left alone for `SERVER_PAUSE_MS`. */
+const MAX_FAILURES = 3;
+const SERVER_PAUSE_MS = 60_000;
+const HEADERS = { "user-agent": "hearth" };
+
+/** One debuginfod server. Redirects count as failures, so no other host is ever called. */
+export class DebuginfodServer implements AsyncDisposable {
+  readonly host: string;
+  readonly #url: string;
+  readonly #clock: Clock;
+  readonly #pool = outboundPool();
+  #failureCount = 0;
+  #pausedUntilMs = -Infinity;
+
+  constructor(url: string, clock: Clock) {
+    this.host = new URL(url).host;
+    this.#url = url.replace(/(?<!\/)\/+$/u, "");
+    this.#clock = clock;
+  }
+
+  /** Whether to ask the server now. After a pause, a single request finds out if it is back. */
+  admit(): boolean {
+    if (this.#failureCount < MAX_FAILURES) return true;
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs < this.#pausedUntilMs) return false;
+    this.#pausedUntilMs = nowMs + SERVER_PAUSE_MS;
+    return true;
+  }
+
+  /**
+   * Hands the debug file of a build to `use`, and returns whether the server has one.
+   *
+   * @throws if the request fails, or what `use` throws.
+   */
+  async fetch(
+    buildId: string,
+    use: (body: AsyncIterable<Uint8Array>) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    let body: Readable | undefined;
+    try {
+      const { origin, pathname: path } = new URL(`${this.#url}/buildid/${buildId}/debuginfo`);
+      const response = await this.#pool.request({ method: "GET", origin, path, headers: HEADERS, signal });
+      body = response.body.on("error", () => undefined);
+      if (![200, 404].includes(response.statusCode))
+        throw new UnavailableError(`debuginfod responded with the status ${response.statusCode}`);
+      if (response.statusCode === 200) await use(body);
+      this.#failureCount = 0;
+      return response.statusCode === 200;
+    } catch (error) {
+      // A tenant's full quota says nothing about the server.
+      const isOwnLimit = error instanceof ResourceExhaustedError;
+      if (!isOwnLimit && ++this.#failureCount === MAX_FAILURES)
+        this.#pausedUntilMs = this.#clock.monotonicMs() + SERVER_PAUSE_MS;
+      throw error;
+    } finally {
+      body?.destroy();
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#pool.destroy();
   }
 }

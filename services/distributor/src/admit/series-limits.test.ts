@@ -1,10 +1,10 @@
-import { describe, expect, it } from "@jest/globals";
-import fc from "fast-check";
 import { ThrottledError } from "@hearth/errors";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { ManualClock } from "@hearth/testing";
-import { ActiveItems } from "./active-items.ts";
+import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
 import { NOW_MS } from "../../test/support/fakes.ts";
+import { ActiveItems } from "./series-limits.ts";
 
 function limitError(problem: string): ThrottledError {
   return new ThrottledError({ reason: "series_limit", problem, setting: "" }, { retryAfterMs: 1 });

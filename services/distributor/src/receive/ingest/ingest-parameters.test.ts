@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import { parseApplicationName } from "./application-name.ts";
+import { parseApplicationName } from "./ingest-parameters.ts";
 
 const parsed = (text: string): string => {
   const { service, tags } = parseApplicationName(text);

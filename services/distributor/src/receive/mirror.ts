@@ -1,10 +1,14 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { toBinary } from "@bufbuild/protobuf";
+import { PusherService, PushRequestSchema, type PushRequest } from "@hearth/proto/push/v1";
+import { methodPath } from "@hearth/rpc";
 import { credentialsOf, errorExcerpt, outboundPool, type OutboundPool } from "@hearth/rpc/outbound";
 import { type Clock, deadline, TaskGroup } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
-import type { DistributorSettings } from "../../config.ts";
-import type { DistributorMetrics } from "../../metrics.ts";
-import type { RequestCopy } from "./request-copy.ts";
+import { FormData } from "undici";
+import type { DistributorSettings } from "../config.ts";
+import type { DistributorMetrics } from "../metrics.ts";
 
 /**
  * The header that marks a request as a mirrored copy. Such requests are never mirrored again, which
@@ -111,4 +115,57 @@ export class Mirror implements AsyncDisposable {
     this.#warnedAtMs = clock.monotonicMs();
     logger.warn("requests are not reaching -distributor.mirror.url", { server: this.#url.origin, reason });
   }
+}
+
+/**
+ * A copy of a client's request, in a form that can be sent to the mirror (a second server) over
+ * plain HTTP. The copy never contains the client's credentials.
+ */
+export interface RequestCopy {
+  /** The request path, including the query string but without this server's path prefix. */
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string | undefined>>;
+  /** Approximate size of the body. */
+  readonly sizeBytes: number;
+  /** Encodes the body. This is deferred so that no work is wasted if the copy is dropped. */
+  readonly body: () => Uint8Array | FormData;
+}
+
+/** Creates a copy of a Push request. It uses the Connect protocol, whatever the client used. */
+export function pushCopy(request: PushRequest): RequestCopy {
+  const sizes = request.series.flatMap(({ labels, samples }) => [
+    ...labels.map(({ name, value }) => name.length + value.length),
+    ...samples.map(({ rawProfile, ID }) => rawProfile.length + ID.length),
+  ]);
+  return {
+    path: methodPath(PusherService.method.push),
+    headers: { "content-type": "application/proto" },
+    sizeBytes: sizes.reduce((sum, size) => sum + size, 0),
+    body: () => toBinary(PushRequestSchema, request),
+  };
+}
+
+/** Creates a copy of an OTLP export. `name` is the URL parameter that names the service, if any. */
+export function exportCopy(headers: IncomingHttpHeaders, body: Uint8Array, name?: string): RequestCopy {
+  const query = name === undefined ? "" : `?name=${encodeURIComponent(name)}`;
+  return bodyCopy(`/v1development/profiles${query}`, headers, body);
+}
+
+export function bodyCopy(path: string, headers: IncomingHttpHeaders, body: Uint8Array): RequestCopy {
+  return {
+    path,
+    headers: { "content-type": headers["content-type"], "content-encoding": headers["content-encoding"] },
+    sizeBytes: body.length,
+    body: () => body,
+  };
+}
+
+export function formCopy(path: string, files: Readonly<Record<string, Uint8Array | undefined>>): RequestCopy {
+  const body = (): FormData => {
+    const form = new FormData();
+    for (const [name, bytes] of Object.entries(files)) if (bytes) form.append(name, new Blob([bytes]), name);
+    return form;
+  };
+  const sizeBytes = Object.values(files).reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0);
+  return { path, headers: {}, sizeBytes, body };
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import { SeriesFrequency } from "./series-frequency.ts";
+import { SeriesFrequency } from "./aggregator.ts";
 
 describe("SeriesFrequency", () => {
   it("calls a series frequent if its previous profile arrived within the period, whatever else arrives", () => {

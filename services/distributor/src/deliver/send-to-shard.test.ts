@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { attemptTimeoutMs } from "./attempt-timeout.ts";
+import { attemptTimeoutMs } from "./send-to-shard.ts";
 
 describe("attemptTimeoutMs", () => {
   it.each([

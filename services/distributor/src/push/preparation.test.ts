@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { mapConcurrently } from "./map-concurrently.ts";
+import { mapConcurrently } from "./preparation.ts";
 
 describe("mapConcurrently", () => {
   it.each([

@@ -1,14 +1,14 @@
 import { DomainError, InternalError } from "@hearth/errors";
+import { SESSION_LABEL, sortLabels, type Label } from "@hearth/labels";
 import type { TenantLimits } from "@hearth/limits";
-import { scaledLimit, deadline, TaskGroup, type Clock } from "@hearth/runtime";
+import { readColumnsHeader, seriesKey } from "@hearth/profile";
+import { deadline, RecentMap, scaledLimit, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { DistributorMetrics } from "../../metrics.ts";
-import type { StoreOutcome } from "../../prepare/batch.ts";
-import type { Preparer } from "../../prepare/worker/preparer.ts";
-import type { BatchSender } from "../batch-sender.ts";
-import type { KeyedBatch } from "./keyed-batch.ts";
-import { RecentProfiles } from "./recent-profiles.ts";
-import { SeriesFrequency } from "./series-frequency.ts";
+import type { DistributorMetrics } from "../metrics.ts";
+import type { Batch, StoreOutcome } from "../prepare/batch.ts";
+import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
+import type { Preparer } from "../prepare/worker/preparer.ts";
+import type { BatchSender } from "./batch-sender.ts";
 
 export interface AggregatorDeps {
   readonly preparer: Preparer;
@@ -171,6 +171,137 @@ export class Aggregator implements AsyncDisposable {
       profiles,
       acknowledged: limits.asyncIngest,
       error,
+    });
+  }
+}
+
+/** A batch from one pushed profile, with the keys needed to aggregate it. */
+export interface KeyedBatch extends Batch {
+  /**
+   * The aggregation key, made up of the tenant, service, profile name, labels and time window.
+   * Batches with the same key can be summed.
+   */
+  readonly key: string;
+  /** An ID that combines the profile ID and the service name. A retried push gets the same ID. */
+  readonly id: string;
+}
+
+/**
+ * Returns whether aggregation is enabled for the tenant. This requires both the aggregation window
+ * and the aggregation period to be set.
+ */
+export function isAggregated({ aggregationWindowMs, aggregationPeriodMs }: TenantLimits): boolean {
+  return aggregationWindowMs > 0 && aggregationPeriodMs > 0;
+}
+
+/**
+ * Attaches an aggregation key and an ID to each batch of a profile.
+ *
+ * @param labels - the labels as the client sent them. The session ID label is left out of the key,
+ *   so that profiles from different instances of a service can be summed.
+ */
+export function keyedBatches(
+  tenant: string,
+  { batches, counts }: EncodedProfile,
+  labels: readonly Label[],
+  { aggregationWindowMs, aggregationPeriodMs }: TenantLimits,
+): KeyedBatch[] {
+  const windowMs = Math.max(aggregationWindowMs, aggregationPeriodMs);
+  const sorted = sortLabels(labels.filter(({ name }) => name !== SESSION_LABEL));
+  return batches.map(({ serviceName, fingerprint, columns }) => {
+    const { timeMs = 0, profileId } = readColumnsHeader(columns);
+    const window = Math.floor(timeMs / windowMs);
+    return {
+      serviceName,
+      fingerprint,
+      columns,
+      key: JSON.stringify([tenant, serviceName, counts.profileName, window, seriesKey(sorted)]),
+      id: `${Buffer.from(profileId).toString("hex")} ${serviceName}`,
+    };
+  });
+}
+
+/**
+ * The memory for series keys. Evicting a key is harmless: the next profile of that series is simply
+ * sent without aggregation.
+ */
+const SERIES_KEYS_BYTES = 64 * 2 ** 20;
+
+/**
+ * Tracks how often each series is pushed. Only frequent series are aggregated, so that infrequent
+ * series are not needlessly delayed by the aggregation period.
+ */
+export class SeriesFrequency {
+  readonly #lastArrivalMs = new RecentMap<string, number>(scaledLimit(SERIES_KEYS_BYTES));
+  #longestPeriodMs = 0;
+
+  /**
+   * Records that a profile has arrived for `key`, and returns whether the previous profile for that
+   * key arrived within the last `periodMs`.
+   */
+  isFrequent(key: string, nowMs: number, periodMs: number): boolean {
+    this.#longestPeriodMs = Math.max(this.#longestPeriodMs, periodMs);
+    this.#lastArrivalMs.expire(nowMs, this.#longestPeriodMs);
+    const previousMs = this.#lastArrivalMs.peek(key);
+    this.#lastArrivalMs.set(key, nowMs, 8);
+    return previousMs !== undefined && nowMs - previousMs <= periodMs;
+  }
+}
+
+/**
+ * Each profile is remembered for at least this long, unless it is evicted early to stay within
+ * `MEMORY_BYTES`. Client retries are expected to arrive within this window.
+ */
+const REMEMBERED_MS = 5 * 60_000;
+/** This holds about 70,000 profiles. */
+const MEMORY_BYTES = 32 * 2 ** 20;
+const ENTRY_BYTES = 200;
+
+/** An attempt to store a profile. */
+export interface Attempt {
+  /** Whether the profile was sent on its own, or summed with other profiles. */
+  readonly type: "direct" | "aggregated";
+  /** The eventual outcome of the attempt. The promise never rejects. */
+  readonly outcome: Promise<StoreOutcome>;
+}
+
+interface Entry extends Attempt {
+  hasFailed: boolean;
+}
+
+/**
+ * Remembers recent attempts to store profiles, keyed by profile ID, so that retries are not counted
+ * twice. Storage normally detects duplicates by their ID, but an aggregated profile is stored under
+ * a new ID. We therefore detect retries here and respond to them with the outcome of the first
+ * attempt.
+ *
+ * If a direct (unaggregated) attempt failed, the profile may have been stored anyway. The retry
+ * must then be sent directly too, so that storage can recognize the ID. If an aggregated attempt
+ * failed, we forget the attempt and treat the retry as a new profile.
+ */
+class RecentProfiles {
+  readonly #entries = new RecentMap<string, Entry>(scaledLimit(MEMORY_BYTES));
+
+  /**
+   * Looks up the previous attempt to store a profile, and returns one of the following:
+   *
+   * - The attempt's outcome, if it is still in progress or has succeeded.
+   * - `"retry"`, if the profile was sent without aggregation and the attempt failed.
+   * - `undefined`, if there is no record of the profile.
+   */
+  find(id: string, nowMs: number): Promise<StoreOutcome> | "retry" | undefined {
+    this.#entries.expire(nowMs, REMEMBERED_MS);
+    const entry = this.#entries.peek(id);
+    return entry?.hasFailed ? "retry" : entry?.outcome;
+  }
+
+  add(id: string, attempt: Attempt): void {
+    const entry = { ...attempt, hasFailed: false };
+    this.#entries.set(id, entry, ENTRY_BYTES);
+    void attempt.outcome.then((error) => {
+      if (error === undefined) return;
+      entry.hasFailed = true;
+      if (attempt.type === "aggregated" && this.#entries.peek(id) === entry) this.#entries.delete(id);
     });
   }
 }

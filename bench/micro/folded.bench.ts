@@ -2,7 +2,7 @@ import { seededRandom } from "@hearth/runtime";
 import { bench, group } from "mitata";
 
 import { parseFolded } from "../../libs/formats/src/parsers/folded/parse-folded.ts";
-import { cpuTime } from "../../libs/formats/src/reading/profiles.ts";
+import { cpuTime } from "../../libs/formats/src/parsed/profile-kinds.ts";
 
 const SIZE_BYTES = 32_000_000;
 const FUNCTION_COUNT = 10_000;

@@ -2,7 +2,7 @@ import { chooseFormat, withFormatHint, type FormatHints } from "./detect/choose-
 import { FORMATS, type FileFormat, type RecordingFormat } from "./formats.ts";
 import { FormatError } from "./parsed/format-error.ts";
 import type { LabelSet, ParsedProfile, ProfileKind, Warn } from "./parsed/parsed-profile.ts";
-import { splitByTime } from "./parsed/split-profile.ts";
+import { splitByTime } from "./parsed/samples-builder.ts";
 import { toPprof } from "./parsed/to-pprof.ts";
 import { parseRecording, type RecordingOptions } from "./parsers/parsers.ts";
 

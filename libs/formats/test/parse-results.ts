@@ -1,6 +1,6 @@
 import { FormatError } from "../src/parsed/format-error.ts";
 import type { ParsedProfile, ProfileKind } from "../src/parsed/parsed-profile.ts";
-import type { SpeedscopeOptions } from "../src/parsers/speedscope/speedscope-kind.ts";
+import type { SpeedscopeOptions } from "../src/parsers/speedscope.ts";
 import { stacksOf } from "./real-files.ts";
 
 export type Parser = (bytes: Uint8Array, options: SpeedscopeOptions) => ParsedProfile[];

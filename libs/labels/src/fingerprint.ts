@@ -1,5 +1,5 @@
 import xxhash from "xxhash-wasm";
-import type { Label } from "./label.ts";
+import type { Label } from "./label-set.ts";
 
 /**
  * The hasher is a WebAssembly module, which loads asynchronously. We await it once at import time

@@ -1,17 +1,27 @@
-export { compareBytes, sortByBytes } from "./compare-bytes.ts";
-export { fingerprint } from "./fingerprint.ts";
-export { fitLabels, type FittedLabels } from "./fit-labels.ts";
-export { briefQuote, goQuote } from "./go-quote.ts";
 export {
+  compareBytes,
   compareLabels,
   formatLabels,
   labelSet,
+  LabelSetKeys,
   labelValue,
+  sortByBytes,
   sortLabels,
   storedLabels,
   withLabels,
+  type Label,
+  type Labels,
 } from "./label-set.ts";
-export type { Label, Labels } from "./label.ts";
+export { fingerprint } from "./fingerprint.ts";
+export {
+  fitLabels,
+  isLabelViolation,
+  sanitizeLabels,
+  validateLabels,
+  type FittedLabels,
+  type LabelLimits,
+} from "./validate-labels.ts";
+export { briefQuote, goQuote } from "./go-quote.ts";
 export { parseLabelTemplate, type LabelTemplate } from "./label-template.ts";
 export {
   createMatcher,
@@ -24,7 +34,18 @@ export {
 } from "./matcher.ts";
 export { MatcherBudget, MAX_MATCHING_STEPS } from "./matcher-budget.ts";
 export { compilePattern, compileSearch } from "./pattern.ts";
-export { formatProfileType, parseProfileType, storedTypeName, type ProfileType } from "./profile-type.ts";
+export {
+  formatProfileType,
+  FORMER_CPU_NAME,
+  formerValue,
+  parseProfileType,
+  REPLACED_NAME_LABEL,
+  selectsFormerName,
+  STORED_CPU_NAME,
+  storedTypeName,
+  type NameMatcher,
+  type ProfileType,
+} from "./profile-type.ts";
 export {
   createRelabeler,
   withDefaultRules,
@@ -32,27 +53,17 @@ export {
   type Relabeler,
   type RelabelRule,
 } from "./relabel.ts";
-export { parseSelector } from "./selector.ts";
-export { asProfileType, parseUserSelector, profileTypeOrNone } from "./user-selector.ts";
-export { reduceSessionId, SESSION_LABEL } from "./session-id.ts";
-export { isLabelViolation, sanitizeLabels, validateLabels, type LabelLimits } from "./validate-labels.ts";
+export { asProfileType, parseSelector, parseUserSelector, profileTypeOrNone } from "./selector.ts";
+export { limitLabelValues, reduceSessionId, SESSION_LABEL, type LimitedSets } from "./limit-values.ts";
 export { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "./label-list.ts";
-export { limitLabelValues, type LimitedSets } from "./limit-values.ts";
-export { LabelSetKeys } from "./label-set-keys.ts";
 export {
-  selectsFormerName,
-  FORMER_CPU_NAME,
-  formerValue,
-  REPLACED_NAME_LABEL,
-  STORED_CPU_NAME,
-  type NameMatcher,
-} from "./former-name.ts";
-export { buildSeriesIndex, type SeriesIndex, type LabelColumn } from "./series-index/series-index.ts";
-export {
+  buildSeriesIndex,
   labelNames,
-  labelValues,
   labelsOf,
+  labelValues,
   selectSeries,
+  withQueriedProfileNames,
+  type LabelColumn,
   type LabelMatcher,
-} from "./series-index/select-series.ts";
-export { withQueriedProfileNames } from "./series-index/queried-names.ts";
+  type SeriesIndex,
+} from "./series-index.ts";

@@ -1,6 +1,5 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import type { Label } from "./label.ts";
-import { labelValue } from "./label-set.ts";
+import { labelValue, type Label } from "./label-set.ts";
 
 /** Text with `${labels.name}` placeholders for label values. */
 export interface LabelTemplate {

@@ -5,9 +5,10 @@
  * they are.
  */
 import { INSTANCE_LABELS, OVERFLOW_VALUE, WORKLOAD_LABELS, VERSION_LABELS } from "./identity.ts";
-import { labelValue } from "./label-set.ts";
-import type { Labels } from "./label.ts";
-import { SESSION_LABEL } from "./session-id.ts";
+import { labelValue, withLabels, type Labels } from "./label-set.ts";
+
+/** The label that distinguishes different instances of the same service. */
+export const SESSION_LABEL = "__session_id__";
 
 /** Merging values of these labels would mix up types, services, releases or processes. */
 const NEVER_LIMITED: ReadonlySet<string> = new Set([
@@ -96,4 +97,20 @@ function overflowReplacer(kept: ReadonlyMap<string, ReadonlySet<string>>): (set:
     if (!known.has(key)) known.set(key, replaced);
     return known.get(key)!;
   };
+}
+
+const SESSION_ID = /^[0-9a-fA-F]{16}$/;
+
+/**
+ * Limits the cardinality of the `__session_id__` label by reducing the ID modulo
+ * `maxSessionsPerSeries`. Both the original and the reduced ID are little-endian unsigned 64-bit
+ * integers, written as 16 hex digits. The label is removed if the limit is 0 or the ID is invalid.
+ */
+export function reduceSessionId(labels: Labels, maxSessionsPerSeries: number): Labels {
+  const id = labelValue(labels, SESSION_LABEL);
+  if (id === "") return labels;
+  if (maxSessionsPerSeries <= 0 || !SESSION_ID.test(id)) return withLabels(labels, { [SESSION_LABEL]: "" });
+  const number = Buffer.from(id, "hex");
+  number.writeBigUInt64LE(number.readBigUInt64LE() % BigInt(maxSessionsPerSeries));
+  return withLabels(labels, { [SESSION_LABEL]: number.toString("hex") });
 }

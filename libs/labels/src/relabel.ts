@@ -1,8 +1,7 @@
 import { createHash } from "node:crypto";
 import { assertNever, InvalidArgumentError } from "@hearth/errors";
 import type { RE2JS } from "re2js";
-import { labelSet } from "./label-set.ts";
-import type { Label, Labels } from "./label.ts";
+import { labelSet, type Label, type Labels } from "./label-set.ts";
 import { compileEngine, compilePattern, type TextPredicate } from "./pattern.ts";
 
 export type RelabelAction =

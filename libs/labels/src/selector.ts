@@ -1,6 +1,8 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import { createMatcher, type Matcher, type MatcherCondition, type MatchOperator } from "./matcher.ts";
+
 import { MatcherBudget } from "./matcher-budget.ts";
+import { createMatcher, type Matcher, type MatcherCondition, type MatchOperator } from "./matcher.ts";
+import { formatProfileType, parseProfileType, type ProfileType } from "./profile-type.ts";
 import { SelectorLexer, SelectorProblem, type Token } from "./selector-lexer.ts";
 
 /**
@@ -106,4 +108,43 @@ function place(selector: string, position: number): string {
   const before = selector.slice(0, position);
   const lineStart = before.lastIndexOf("\n") + 1;
   return `${before.split("\n").length}:${Buffer.byteLength(before.slice(lineStart)) + 1}`;
+}
+
+/**
+ * Parses a selector from a user's request.
+ *
+ * @param failure - the prefix for error messages.
+ * @throws {InvalidArgumentError} if the selector is invalid or exceeds the budget.
+ */
+export function parseUserSelector(
+  selector: string,
+  failure: string,
+  budget: MatcherBudget = MatcherBudget.ofUser(),
+): readonly Matcher[] {
+  try {
+    return parseSelector(selector, budget);
+  } catch (error) {
+    if (!(error instanceof InvalidArgumentError)) throw error;
+    throw new InvalidArgumentError(`${failure}: ${error.message}`, { cause: error });
+  }
+}
+
+/**
+ * Dashboards send selectors of the form `<profile type ID>{}`. If a condition asks for such a
+ * metric name, this function returns a condition on the profile type instead.
+ */
+export function asProfileType(condition: MatcherCondition): MatcherCondition {
+  if (condition.name !== "__name__" || condition.operator !== "=") return condition;
+  const type = profileTypeOrNone(condition.value);
+  return type ? { name: "__profile_type__", operator: "=", value: formatProfileType(type) } : condition;
+}
+
+/** Parses a profile type ID, or returns undefined if the ID is malformed. */
+export function profileTypeOrNone(id: string): ProfileType | undefined {
+  try {
+    return parseProfileType(id);
+  } catch (error) {
+    if (error instanceof InvalidArgumentError) return undefined;
+    throw error;
+  }
 }

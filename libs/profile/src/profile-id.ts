@@ -1,6 +1,5 @@
 import { fingerprint, type Label } from "@hearth/labels";
-
-import { xxHash64 } from "./xx-hash.ts";
+import xxhash from "xxhash-wasm";
 
 export interface ProfileContent {
   readonly tenant: string;
@@ -77,4 +76,14 @@ export function saltProfileIds(profileIds: Uint8Array, salt: number): void {
  */
 export function isPreciseTime(timeNanos: bigint): boolean {
   return (timeNanos + 1000n) % 1_000_000n > 2000n;
+}
+
+const api = await xxhash();
+
+/**
+ * Computes xxHash64, a fast, non-cryptographic hash. Its results must never change, because stored
+ * fingerprints and profile IDs depend on them.
+ */
+export function xxHash64(bytes: Uint8Array, seed = 0n): bigint {
+  return api.h64Raw(bytes, seed);
 }

@@ -4,8 +4,13 @@ import type { Labels } from "@hearth/labels";
 import type { Symbols } from "@hearth/symbols";
 
 import type { ProfileColumns, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
-import { seriesKey } from "./series-key.ts";
-import { seriesOf, type SeriesLabelRules, type SeriesType, type TypeAndUnit } from "./series-labels.ts";
+import {
+  seriesKey,
+  seriesOf,
+  type SeriesLabelRules,
+  type SeriesType,
+  type TypeAndUnit,
+} from "./series-labels.ts";
 
 /** Properties that all samples of a pushed profile share. */
 export interface ProfileHeader {

@@ -1,8 +1,8 @@
-import type { Memory } from "@hearth/columns";
-import { copyRows, type RowOrder } from "./copy-rows.ts";
+import { heap, type Memory } from "@hearth/columns";
+import { copyRows, copySamples, type RowOrder } from "./copy-rows.ts";
 import { KeptRows } from "./kept-rows.ts";
-import type { ProfileRows, RowColumns, Series } from "./profile-columns.ts";
-import { seriesKey } from "./series-key.ts";
+import type { ProfileColumns, ProfileRows, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
+import { seriesKey } from "./series-labels.ts";
 
 /**
  * Merges series and rows, without looking at samples or symbols. In the result, series are sorted
@@ -64,4 +64,39 @@ export class RowMerger {
     this.#seriesIndexes.set(key, this.#series.length);
     return this.#series.push(series) - 1;
   }
+}
+
+/*
+ * Presents several batches (the profile columns of separate pushes) as one set of rows and samples,
+ * in the order and without the duplicates that a merge would remove. Their symbols stay apart,
+ * because merging them is what makes a merge expensive.
+ */
+
+/** Joins the series and rows of batches. The result shares no memory with them. */
+export function joinRows(batches: readonly ProfileRows[]): ProfileRows {
+  const { series, rows } = mergedRows(batches);
+  return { series, rows };
+}
+
+/**
+ * Returns the samples of the rows that {@link joinRows} returns for the same batches. Stack traces
+ * are numbered consecutively: first all those of the first batch, then those of the second, and so
+ * on. The result shares no memory with the batches.
+ */
+export function joinSamples(batches: readonly ProfileColumns[]): SampleColumns {
+  const { rows, rowOrder } = mergedRows(batches);
+  let count = 0;
+  const sources = batches.map(({ rows, samples, symbols }) => {
+    const first = count;
+    count += symbols.stacktraces.parent.length;
+    const stacktrace = first === 0 ? samples.stacktrace : samples.stacktrace.map((own) => first + own);
+    return { rows, samples: { ...samples, stacktrace } };
+  });
+  return copySamples(sources, rowOrder, rows, heap);
+}
+
+function mergedRows(batches: readonly ProfileRows[]): ReturnType<RowMerger["build"]> {
+  const merger = new RowMerger(heap);
+  for (const batch of batches) merger.add(batch);
+  return merger.build();
 }

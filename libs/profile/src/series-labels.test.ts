@@ -1,7 +1,6 @@
 import { fingerprint } from "@hearth/labels";
-import { profileIdOf, type ProfileContent } from "./profile-id.ts";
+import { profileIdOf, xxHash64, type ProfileContent } from "./profile-id.ts";
 import { seriesOf, type SeriesType } from "./series-labels.ts";
-import { xxHash64 } from "./xx-hash.ts";
 import { describe, expect, it } from "@jest/globals";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -3,10 +3,15 @@ import { labelValue } from "@hearth/labels";
 import { MAX_EFFECTIVE_DURATION_MS } from "./cadence.ts";
 import { DurationInferrer } from "./duration-inferrer.ts";
 import { Intervals } from "./intervals.ts";
-import type { ProfileRows, RowColumns, SampleColumns } from "./profile-columns.ts";
+import {
+  compareProfiles,
+  type ProfileRows,
+  type RowColumns,
+  type SampleColumns,
+  type SamplePage,
+} from "./profile-columns.ts";
 import { profilesInRow } from "./profile-counter.ts";
-import { sumRowColumns } from "./row-sums.ts";
-import { compareProfiles, type SamplePage } from "./sample-page.ts";
+import { sumRowColumns } from "./sum-rows.ts";
 
 export interface TimeSumSettings {
   readonly resolutionMs: number;

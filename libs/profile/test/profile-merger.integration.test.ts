@@ -8,7 +8,7 @@ import {
   encodeProfileColumns,
   encodeProfileRows,
 } from "../src/encode-profile-columns.ts";
-import { joinRows, joinSamples } from "../src/join-batches.ts";
+import { joinRows, joinSamples } from "../src/row-merger.ts";
 import { ProfileMerger } from "../src/profile-merger.ts";
 
 const podOf = (row: RowSketch): string => row.labels["pod"] ?? "";

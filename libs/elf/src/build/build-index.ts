@@ -3,11 +3,12 @@ import { withoutGoShapes } from "@hearth/symbols";
 import type { CodeRange, CodeSegment } from "../addresses.ts";
 import { Budget } from "../budget.ts";
 import { CodeMap } from "../code-map.ts";
-import { DwarfFile, loadDwarfSections } from "../dwarf/dwarf-file.ts";
+import { DwarfFile, loadDwarfSections, supplementIdOf } from "../dwarf/dwarf-file.ts";
 import { readUnits } from "../dwarf/read-units.ts";
-import { supplementIdOf } from "../dwarf/supplement.ts";
-import { DebugInfoLevel, debugInfoLevelOf, hasData } from "../elf/debug-info-level.ts";
 import {
+  DebugInfoLevel,
+  debugInfoLevelOf,
+  hasData,
   readElf,
   SectionFlag,
   SectionType,

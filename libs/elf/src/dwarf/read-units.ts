@@ -1,14 +1,15 @@
 /** Adds the lines and the inlined calls of DWARF's compilation units to a code map. */
+import { grown } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
+import { PairInterner } from "@hearth/symbols";
+import { addressOf } from "../addresses.ts";
 import { MAX_FRAMES, type CodeMap } from "../code-map.ts";
 import { NestedRanges } from "../nested-ranges.ts";
 import type { Table } from "../table.ts";
-import { Attributes, Kind, Attr } from "./abbreviations.ts";
-import { forEachRange } from "./address-ranges.ts";
+import { Attr, Attributes, Kind } from "./abbreviations.ts";
 import type { DwarfFile, Unit } from "./dwarf-file.ts";
-import { FunctionNames } from "./function-names.ts";
-import { LineHeader } from "./line-header.ts";
-import { LineProgram } from "./line-program.ts";
+import { Form } from "./forms.ts";
+import { LineHeader, LineProgram } from "./line-program.ts";
 
 const LANGUAGE_GO = 0x16;
 /** The deepest nesting of entries. */
@@ -147,4 +148,134 @@ class UnitReader {
     map.endRun(end);
     map.budget.step(step - firstStep);
   }
+}
+
+/* Reads which code a DWARF entry covers. Source: DWARF 5, section 2.17, and DWARF 4, 2.17.3. */
+
+type RangeVisitor = (start: number, end: number) => void;
+
+const Entry = {
+  end: 0,
+  baseIndex: 1,
+  indexAndIndex: 2,
+  indexAndLength: 3,
+  offsets: 4,
+  base: 5,
+  startAndEnd: 6,
+  startAndLength: 7,
+} as const;
+
+/** In `.debug_ranges`, a pair with this start sets the base address. */
+const BASE_ADDRESS_MARKER = addressOf(0xffffffff, 0xffffffff);
+
+/** Visits the ranges of an entry, including empty ones. Returns the size of its list in bytes. */
+function forEachRange(unit: Unit, entry: Attributes, visit: RangeVisitor): number {
+  if (entry.has(Attr.ranges)) {
+    const base = unit.addressOf(unit.root, Attr.lowPc) ?? 0;
+    return (unit.version < 5 ? visitPairs : visitList)(unit, entry, base, visit);
+  }
+  const start = unit.addressOf(entry, Attr.lowPc) ?? 0;
+  visit(start, unit.addressOf(entry, Attr.highPc) ?? start + entry.get(Attr.highPc));
+  return 0;
+}
+
+function visitPairs(unit: Unit, entry: Attributes, unitBase: number, visit: RangeVisitor): number {
+  const first = entry.get(Attr.ranges);
+  const input = unit.file.sections.ranges.seek(first);
+  for (let base = unitBase; ;) {
+    const start = input.address();
+    const end = input.address();
+    if (start === 0 && end === 0) return input.position - first;
+    if (start === BASE_ADDRESS_MARKER) base = end;
+    else visit(base + start, base + end);
+  }
+}
+
+function visitList(unit: Unit, entry: Attributes, unitBase: number, visit: RangeVisitor): number {
+  const input = unit.file.sections.rnglists;
+  let first = entry.get(Attr.ranges);
+  if (entry.forms[Attr.ranges] === Form.rnglistx) {
+    const table = unit.root.get(Attr.rangeListsBase);
+    first = table + input.seek(table + first * unit.offsetBytes).uint(unit.offsetBytes);
+  }
+  input.seek(first);
+  for (let base = unitBase; ;) {
+    const kind = input.uint8();
+    if (kind === Entry.end) return input.position - first;
+    if (kind === Entry.offsets) visit(base + input.unsigned(), base + input.unsigned());
+    else if (kind === Entry.base) base = input.address();
+    else if (kind === Entry.baseIndex) base = unit.indexedAddress(input.unsigned());
+    else if (kind === Entry.startAndEnd) visit(input.address(), input.address());
+    else if (kind === Entry.indexAndIndex)
+      visit(unit.indexedAddress(input.unsigned()), unit.indexedAddress(input.unsigned()));
+    else if (kind === Entry.startAndLength || kind === Entry.indexAndLength) {
+      const start = kind === Entry.startAndLength ? input.address() : unit.indexedAddress(input.unsigned());
+      visit(start, start + input.unsigned());
+    } else throw input.corrupt(`a range has the unknown kind ${kind}`);
+  }
+}
+
+/** Real DWARF needs up to three references to reach a name. Crafted references may form a loop. */
+const MAX_LINKS = 8;
+
+/**
+ * Finds the names of functions. An entry with code rarely has a name itself. It refers to an
+ * abstract function, which may refer to a declaration, possibly in another compilation unit or
+ * file.
+ */
+class FunctionNames {
+  readonly #map: CodeMap;
+  readonly #main: DwarfFile;
+  /** Numbers the entries that were referred to, by file and offset. */
+  readonly #entries: PairInterner;
+  #names = new Uint32Array(0);
+  readonly #linked = new Attributes();
+
+  constructor(main: DwarfFile, map: CodeMap) {
+    this.#map = map;
+    this.#main = main;
+    this.#entries = new PairInterner(64, map.budget);
+  }
+
+  /**
+   * Returns the linkage name of an entry if there is one, and otherwise its plain name, as an ID in
+   * `CodeMap.strings`. This moves the cursor of `.debug_info`.
+   */
+  of(unit: Unit, entry: Attributes): number {
+    const isNamed = entry.has(Attr.linkageName) || entry.has(Attr.name);
+    const link = isNamed ? undefined : linkOf(unit, entry);
+    if (!link) return this.#follow(unit, entry);
+    const id = this.#entries.intern(link.file === this.#main ? 0 : 1, link.offset >>> 0);
+    if (id >= this.#names.length) this.#names = grown(this.#names, id + 1, this.#map.budget);
+    return (this.#names[id] ||= this.#follow(unit, entry));
+  }
+
+  #follow(firstUnit: Unit, first: Attributes): number {
+    let [unit, entry] = [firstUnit, first];
+    let plain: Uint8Array | undefined;
+    for (let links = 0; links < MAX_LINKS; links++) {
+      const linkageName = unit.textOf(entry, Attr.linkageName);
+      if (linkageName) return this.#map.intern(linkageName);
+      plain ??= unit.textOf(entry, Attr.name);
+      const link = linkOf(unit, entry);
+      if (!link) break;
+      const isNear = link.file === unit.file && link.offset >= unit.start && link.offset < unit.end;
+      if (!isNear) unit = link.file.unitAt(link.offset);
+      const input = link.file.sections.info.seek(link.offset);
+      unit.abbreviations.read(input, unit.abbreviations.next(input), (entry = this.#linked));
+      this.#map.budget.step(input.position - link.offset);
+    }
+    return plain ? this.#map.intern(plain) : 0;
+  }
+}
+
+function linkOf(unit: Unit, entry: Attributes): { file: DwarfFile; offset: number } | undefined {
+  const attr = entry.has(Attr.abstractOrigin) ? Attr.abstractOrigin : Attr.specification;
+  const form = entry.forms[attr]!;
+  const value = entry.get(attr);
+  const { file } = unit;
+  if (form >= Form.ref1 && form <= Form.refUdata) return { file, offset: unit.start + value };
+  if (form === Form.refAddr) return { file, offset: value };
+  const isShared = form === Form.gnuRefAlt || form === Form.refSup4 || form === Form.refSup8;
+  return isShared && file.supplement ? { file: file.supplement, offset: value } : undefined;
 }

@@ -1,8 +1,9 @@
 /** The header of a debug file's index, which maps addresses to frames. See the library's README. */
+import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { ByteReader, ByteWriter } from "@hearth/columns";
+import { DataLossError } from "@hearth/errors";
 import type { CodeSegment } from "../addresses.ts";
 import type { RangeSource } from "../range-source.ts";
-import { compressFrame, corruptIndex, decompressFrame } from "./frames.ts";
 
 /** Raise this if the format changes, or if files should be indexed again for better results. */
 export const INDEX_VERSION = 1;
@@ -71,4 +72,25 @@ export async function readIndexHeader(source: RangeSource): Promise<IndexHeader>
   }
   if (pagePositions.at(-1) !== source.sizeBytes) throw corruptIndex();
   return { base, segments, pageStarts, pagePositions };
+}
+
+const MAX_RAW_BYTES = 16 << 20;
+
+/** Compresses the header or a page of a debug file's index into a zstd frame with a checksum. */
+export function compressFrame(raw: Uint8Array): Buffer {
+  const params = { [constants.ZSTD_c_checksumFlag]: 1 };
+  // Copy the result, which would otherwise keep zlib's whole output buffer alive.
+  return Buffer.from(zstdCompressSync(raw, { params }));
+}
+
+export function decompressFrame(frame: Uint8Array): Buffer {
+  try {
+    return zstdDecompressSync(frame, { maxOutputLength: MAX_RAW_BYTES });
+  } catch (cause) {
+    throw corruptIndex({ cause });
+  }
+}
+
+export function corruptIndex(options?: ErrorOptions): DataLossError {
+  return new DataLossError("the index of the debug information is corrupt", options);
 }

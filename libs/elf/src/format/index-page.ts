@@ -2,8 +2,13 @@
 import { ByteReader, ByteWriter } from "@hearth/columns";
 import type { StringColumn } from "@hearth/symbols";
 import type { RangeSource } from "../range-source.ts";
-import { compressFrame, corruptIndex, decompressFrame } from "./frames.ts";
-import type { EncodedPage, IndexHeader } from "./index-header.ts";
+import {
+  compressFrame,
+  corruptIndex,
+  decompressFrame,
+  type EncodedPage,
+  type IndexHeader,
+} from "./index-header.ts";
 
 /** The fields of a function or an inlined call. The file and line are those of the call site. */
 export const Call = { caller: 0, name: 1, systemName: 2, file: 3, line: 4, width: 5 } as const;

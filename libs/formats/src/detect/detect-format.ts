@@ -1,11 +1,13 @@
+import { bytesTag, numberTag, WireReader } from "@hearth/columns/protobuf";
+import { InvalidArgumentError } from "@hearth/errors";
 import type { FileFormat } from "../formats.ts";
+import { findSeparator, isComment, readValue } from "../parsers/folded/folded-line.ts";
 import { shapeOf } from "../parsers/folded/text-shape.ts";
 import { parserOf, RECORDING_FORMATS } from "../parsers/parsers.ts";
-import { isPerfScript } from "../parsers/perf/is-perf-script.ts";
+import { findSymbol, parseSampleHeader } from "../parsers/perf/line-syntax.ts";
 import { recognizeForeignFormat, type ForeignFormat } from "../pprof/foreign-format.ts";
-import { isPprof } from "../pprof/is-pprof.ts";
 import { scanKeyPaths } from "../reading/json.ts";
-import { toUtf8 } from "../reading/text.ts";
+import { Lines, TAB, toUtf8 } from "../reading/text.ts";
 
 /**
  * Recognizes the format of uncompressed data without validating it. Use `chooseFormat` to get an
@@ -48,4 +50,59 @@ function detectStacks(text: Uint8Array): FileFormat | undefined {
   if (otherToolsFormat(text) !== undefined) return undefined;
   if (isPerf) return "perf";
   return shape === "single-frames" || shape === "mixed-stacks" ? "folded" : undefined;
+}
+
+const PPROF_STRING_TAG = bytesTag(6);
+const PPROF_TAGS = new Set([
+  ...[1, 2, 3, 4, 5, 11, 13].map((field) => bytesTag(field)),
+  ...[7, 8, 9, 10, 12, 13, 14, 15].map((field) => numberTag(field)),
+]);
+
+/**
+ * Skips to the first entry of pprof's string table, which is always empty. Its length is encoded as
+ * a zero byte, which does not occur in text, so a text file is never mistaken for pprof.
+ */
+function isPprof(bytes: Uint8Array): boolean {
+  const reader = new WireReader(bytes);
+  try {
+    while (reader.position < bytes.length) {
+      const tag = bytes[reader.position++]!;
+      if (tag === PPROF_STRING_TAG) return bytes[reader.position] === 0;
+      if (!PPROF_TAGS.has(tag)) return false;
+      reader.skip(tag, bytes.length);
+    }
+  } catch (error) {
+    if (!(error instanceof InvalidArgumentError)) throw error;
+  }
+  return false;
+}
+
+const MAX_INSPECTED_LINES = 16;
+/** perf ends a frame with its binary or offset. It also pads the address to a fixed width. */
+const FRAME_END = /^(?=.*\)$).*\s\([/[]|(?:\s\(inlined\)|\+0x[\da-f]+)$/s;
+const FRAME_START = /^\t[\da-f ]{15}[\da-f](?: |$)/;
+const FRAME_END_LENGTH = 512;
+
+/** Tells the output of `perf script` from folded stacks and other text by its first lines. */
+function isPerfScript(text: Uint8Array): boolean {
+  const lines = new Lines(text);
+  let followsEvent = false;
+  for (let lineCount = 0; lineCount < MAX_INSPECTED_LINES && lines.next();) {
+    if (lines.start === lines.end || isComment(lines)) continue;
+    const line = lines.text();
+    const { time, event, command, period, frame } = parseSampleHeader(line);
+    // Check for a perf header even if the line has a count. The details of a tracepoint may end
+    // with a number, which makes the line look like a folded stack.
+    const hasSource = command === "" ? period !== undefined : !command.includes(";");
+    if (time !== undefined && event !== "" && hasSource) return true;
+    const hasCount = readValue(lines, findSeparator(lines)) !== undefined;
+    const isFrame = (followsEvent || text[lines.start] === TAB) && findSymbol(lines) !== undefined;
+    // Assembly and symbol tables start with hexadecimal words too, so a frame needs a second sign.
+    const hasPerfLayout = FRAME_START.test(line) || FRAME_END.test(line.slice(-FRAME_END_LENGTH));
+    if (!hasCount && (isFrame || frame !== undefined) && hasPerfLayout) return true;
+    if (!hasCount && frame !== undefined && (time !== undefined || event !== "")) return true;
+    followsEvent = event !== "" && !hasCount;
+    lineCount++;
+  }
+  return false;
 }

@@ -1,11 +1,10 @@
 import { NotFoundError } from "@hearth/errors";
 
 import type { FileFormat } from "../formats.ts";
-import type { Demangle } from "../normalize/mangled-names.ts";
+import type { Demangle } from "../normalize/function-names.ts";
 import { readProfileFile, type ProfileFile } from "../read-profile-file.ts";
 import { callTreesOf, type TypedCallTree } from "../stacks/call-trees.ts";
-import { pushedProfiles } from "./push-body.ts";
-import { unwrap } from "./unwrap.ts";
+import { pushedProfiles, unwrap } from "./unwrap.ts";
 
 export interface FileOptions {
   /** Overrides format detection. */

@@ -1,4 +1,7 @@
+import { bytesTag, WireReader } from "@hearth/columns/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
+
+import { detectFormat } from "../detect/detect-format.ts";
 
 /** Size limit after decompression. Without it, a small gzipped file could use up all memory. */
 const MAX_BYTES = 512e6;
@@ -54,4 +57,41 @@ async function profileInForm(body: Blob, boundary: string): Promise<Blob> {
   const part = form.get("profile") ?? form.get("jfr");
   if (part === null) throw new InvalidArgumentError('The form has no part named "profile" or "jfr".');
   return new Blob([part]);
+}
+
+// We read the request by hand, because the generated code and its runtime would enlarge
+// the browser's script by about a third.
+
+/** The field numbers on the way to the profiles, as in `proto/push/v1/push.proto`. */
+const SERIES = 1;
+const SAMPLES = 2;
+const RAW_PROFILE = 1;
+
+/** Returns the profiles in the body of a Push request, or none if the bytes are something else. */
+export function pushedProfiles(body: Uint8Array): Uint8Array[] {
+  if (detectFormat(body) !== undefined) return [];
+  try {
+    return fieldsOf(body, SERIES)
+      .flatMap((series) => fieldsOf(series, SAMPLES))
+      .flatMap((sample) => fieldsOf(sample, RAW_PROFILE));
+  } catch {
+    return [];
+  }
+}
+
+function fieldsOf(message: Uint8Array, field: number): Uint8Array[] {
+  const reader = new WireReader(message);
+  const values = [];
+  while (reader.position < message.length) {
+    const tag = reader.uint32();
+    if (tag === bytesTag(field)) {
+      const end = reader.nestedEnd(message.length);
+      values.push(message.subarray(reader.position, end));
+      reader.position = end;
+    } else {
+      reader.skip(tag, message.length);
+    }
+  }
+  reader.closeAt(message.length);
+  return values;
 }

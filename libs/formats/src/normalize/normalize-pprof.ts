@@ -1,12 +1,9 @@
-import { checkForm } from "./check-form.ts";
+import { checkForm } from "./open-pprof.ts";
 import { detectLanguage } from "./detect-language.ts";
-import { removeGoShapes } from "./go-shapes.ts";
+import { demangleNames, removeGoShapes, stabilizeJavaNames, type Demangle } from "./function-names.ts";
 import { repairGoStacks } from "./go-stack-repair.ts";
-import { stabilizeJavaNames } from "./java-names.ts";
-import { demangleNames, type Demangle } from "./mangled-names.ts";
 import { normalizeFrames } from "./normalize-frames.ts";
-import { repairStrings } from "./repair-strings.ts";
-import { truncateStrings } from "./truncate-strings.ts";
+import { repairStrings, truncateStrings } from "./strings.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 export interface NormalizeOptions {

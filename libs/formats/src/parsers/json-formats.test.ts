@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { cpuTime, memoryBytes, wallTime } from "../reading/profiles.ts";
-import { parseSpeedscope } from "./speedscope/parse-speedscope.ts";
+import { cpuTime, memoryBytes, wallTime } from "../parsed/profile-kinds.ts";
+import { parseSpeedscope } from "./speedscope.ts";
 import { parseCpuProfile } from "./v8/parse-cpu-profile.ts";
 import { parseHeapProfile } from "./v8/parse-heap-profile.ts";
 import { CPU, CPU_SAMPLES, rejection, run, sum, WALL } from "../../test/parse-results.ts";

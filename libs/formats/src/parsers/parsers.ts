@@ -1,17 +1,14 @@
 import type { FORMATS, RecordingFormat } from "../formats.ts";
 import type { ParsedProfile } from "../parsed/parsed-profile.ts";
-import { kindOf, type StatedKind } from "../parsed/stated-kind.ts";
+import { kindOf, type OptionsWithKind, type StatedKind } from "../parsed/profile-kinds.ts";
 import { withFastSearch } from "../platform/node.ts";
-import type { OptionsWithKind } from "../reading/profiles.ts";
 import { decodeText } from "../reading/text.ts";
 import { parseFolded, parseLines } from "./folded/parse-folded.ts";
-import { parseGperftools } from "./gperftools/parse-gperftools.ts";
-import { openWords } from "./gperftools/words.ts";
+import { openWords, parseGperftools } from "./gperftools.ts";
 import { parseJfr, type JfrOptions } from "./jfr/parse-jfr.ts";
 import { isPerfData, parsePerfScript } from "./perf/parse-perf-script.ts";
-import { parseSpeedscope } from "./speedscope/parse-speedscope.ts";
-import { parseTree } from "./tree/parse-tree.ts";
-import { parseTrie } from "./trie/parse-trie.ts";
+import { parseSpeedscope } from "./speedscope.ts";
+import { parseTree, parseTrie } from "./tree-and-trie.ts";
 import { parseCpuProfile } from "./v8/parse-cpu-profile.ts";
 import { parseHeapProfile } from "./v8/parse-heap-profile.ts";
 

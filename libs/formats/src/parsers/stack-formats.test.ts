@@ -3,10 +3,9 @@ import fc from "fast-check";
 
 import { detectFormat } from "../detect/detect-format.ts";
 import { parseFolded, parseLines } from "./folded/parse-folded.ts";
-import { parseGperftools } from "./gperftools/parse-gperftools.ts";
+import { parseGperftools } from "./gperftools.ts";
 import { parsePerfScript } from "./perf/parse-perf-script.ts";
-import { parseTree } from "./tree/parse-tree.ts";
-import { parseTrie } from "./trie/parse-trie.ts";
+import { parseTree, parseTrie } from "./tree-and-trie.ts";
 import { bytesOf, CPU, CPU_SAMPLES, rejection, run, sum, WALL } from "../../test/parse-results.ts";
 import { expectedText, hashStacks, realFile, realFileNames, stacksOf } from "../../test/real-files.ts";
 

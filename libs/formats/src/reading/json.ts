@@ -1,7 +1,7 @@
 import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { FormatError } from "../parsed/format-error.ts";
 import { isAscii } from "../platform/node.ts";
-import { VALUE_LIMIT } from "./profiles.ts";
+import { VALUE_LIMIT } from "../parsed/profile-kinds.ts";
 import { decodeText, isWhitespace, quote, toUtf8 } from "./text.ts";
 
 export type JsonObject = Readonly<Record<string, unknown>>;

@@ -1,7 +1,7 @@
 import { describe, expect, it, jest } from "@jest/globals";
 import fc from "fast-check";
 import { ChunkReader } from "../../src/parsers/jfr/chunk-reader.ts";
-import { isOrdinaryName, normalizeClassName } from "../../src/parsers/jfr/class-names.ts";
+import { isOrdinaryName, normalizeClassName } from "../../src/parsers/jfr/method-names.ts";
 import { parseJfr, type JfrOptions } from "../../src/parsers/jfr/parse-jfr.ts";
 import { expectedText, realFile, realFileNames, stacksOf } from "../real-files.ts";
 import { COUNTING_RATE_HZ, differencesFromJdk, type StacksByType } from "./jdk-results.ts";

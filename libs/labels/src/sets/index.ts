@@ -1,3 +1,2 @@
-export { LabelSetTable } from "./label-set-table.ts";
-export { largestSeries } from "./largest-series.ts";
+export { LabelSetTable, largestSeries } from "./label-set-table.ts";
 export { decodeLabelSets, encodeLabelSets, readLabel, writeLabels } from "./label-set-wire.ts";

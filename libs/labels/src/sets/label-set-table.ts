@@ -1,6 +1,6 @@
 import { PairInterner } from "@hearth/symbols";
-import type { Label, Labels } from "../label.ts";
-import type { SeriesIndex } from "../series-index/series-index.ts";
+import { compareLabels, type Label, type Labels } from "../label-set.ts";
+import type { SeriesIndex } from "../series-index.ts";
 
 const EMPTY_SET = 0;
 const NO_SET = 0xffffffff;
@@ -64,4 +64,28 @@ export class LabelSetTable {
     if (number === undefined) byValue.set(value, (number = this.#labels.push({ name, value }) - 1));
     return number;
   }
+}
+
+/** The totals and labels of some series, by their numbers. */
+export interface RankedSeries {
+  readonly totals: Float64Array;
+  readonly labelsOf: (series: number) => Labels;
+}
+
+/**
+ * Sorts series by descending total and then by labels, and returns the first `limit`, or all if
+ * that is 0. Labels are built only for the series whose total is large enough to be returned.
+ */
+export function largestSeries(
+  series: Uint32Array,
+  { totals, labelsOf }: RankedSeries,
+  limit: number,
+): number[] {
+  const count = limit > 0 ? Math.min(limit, series.length) : series.length;
+  const smallest = Float64Array.from(series, (one) => totals[one]!).sort()[series.length - count]!;
+  const candidates = series.filter((one) => totals[one]! >= smallest);
+  return Array.from(candidates, (one) => ({ one, labels: labelsOf(one) }))
+    .sort((a, b) => totals[b.one]! - totals[a.one]! || compareLabels(a.labels, b.labels))
+    .slice(0, count)
+    .map(({ one }) => one);
 }

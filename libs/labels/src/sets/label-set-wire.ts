@@ -4,7 +4,7 @@
  */
 import { bytesTag, WireReader, WireWriter } from "@hearth/columns/protobuf";
 import { StringInterner } from "@hearth/symbols";
-import type { Label, Labels } from "../label.ts";
+import type { Label, Labels } from "../label-set.ts";
 
 /** The field of the labels in a set or series, and the fields of a label, in all our messages. */
 const LABELS = 1;

@@ -4,8 +4,7 @@ import { anyCodePoint } from "@hearth/testing/any-code-point";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { labelsOf } from "../series-index/select-series.ts";
-import { buildSeriesIndex } from "../series-index/series-index.ts";
+import { buildSeriesIndex, labelsOf } from "../series-index.ts";
 import { LabelSetTable } from "./label-set-table.ts";
 import { decodeLabelSets, encodeLabelSets } from "./label-set-wire.ts";
 

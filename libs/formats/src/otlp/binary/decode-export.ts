@@ -1,9 +1,10 @@
 import { bytesTag, fixedTag, numberTag, WireReader } from "@hearth/columns/protobuf";
 import { DictionaryBuilder } from "../export/dictionary-builder.ts";
-import { requireDictionary, unsupportedLayout } from "../export/layout-error.ts";
 import {
-  profileIdText,
   DEFAULT_OTLP_LIMITS,
+  profileIdText,
+  requireDictionary,
+  unsupportedLayout,
   type OtlpAttribute,
   type OtlpExport,
   type OtlpLimits,
@@ -14,10 +15,8 @@ import {
 } from "../export/otlp-export.ts";
 import { SamplesBuilder } from "../export/samples-builder.ts";
 import { Uint32List } from "../export/uint32-list.ts";
-import { readKeyValue, readText } from "./attribute-decoder.ts";
-import { readDictionary } from "./dictionary-decoder.ts";
-import { readSample } from "./sample-decoder.ts";
-import { detectSampleLayout } from "./sample-layout.ts";
+import { readDictionary, readKeyValue, readText } from "./dictionary-decoder.ts";
+import { detectSampleLayout, readSample } from "./sample-decoder.ts";
 
 /**
  * Decodes an uncompressed `ExportProfilesServiceRequest` from OTLP 1.8 or later.

@@ -1,13 +1,23 @@
 import { shorten } from "@hearth/errors";
 import type { Label, Labels } from "@hearth/labels";
 import { validateProfileTotal } from "@hearth/profile";
-import type { Demangle } from "../../normalize/mangled-names.ts";
+import type { Demangle } from "../../normalize/function-names.ts";
 import { withoutNumbers } from "../../reading/thread-names.ts";
-import { hasOnlyPayload } from "../export/layout-error.ts";
-import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
+import {
+  hasOnlyPayload,
+  type OtlpExport,
+  type OtlpProfile,
+  type OtlpResource,
+  type OtlpScope,
+} from "../export/otlp-export.ts";
 import { withoutThreadId } from "./async-profiler.ts";
-import { AttributeFilter, DEFAULT_ATTRIBUTE_POLICY, type AttributePolicy } from "./attribute-policy.ts";
-import { AttributeReader, type TextAttribute } from "./attribute-reader.ts";
+import {
+  AttributeFilter,
+  AttributeReader,
+  DEFAULT_ATTRIBUTE_POLICY,
+  type AttributePolicy,
+  type TextAttribute,
+} from "./attributes.ts";
 import {
   MAX_REJECTIONS,
   malformed,
@@ -20,16 +30,12 @@ import {
   type SkippedProfile,
 } from "./converted-export.ts";
 import { firstEntryWarnings } from "./first-entries.ts";
-import { GroupBuilder } from "./group-builder.ts";
-import { KindReader } from "./kind-reader.ts";
-import { limitSeries } from "./limit-series.ts";
-import { LinkConverter } from "./link-converter.ts";
+import { GroupBuilder, LinkConverter, sampleValue, type ValueRules } from "./group-builder.ts";
+import { KindReader, type ProfileKind } from "./profile-kind.ts";
+import { limitSeries, ScopeLabels } from "./scope-labels.ts";
 import { PartActions, type EvaluatePart } from "./part-actions.ts";
-import type { ProfileKind } from "./profile-kind.ts";
 import { PayloadNumbering, profilePayload } from "./profile-payload.ts";
 import { SampleAttributes, type SampleSeries } from "./sample-attributes.ts";
-import { sampleValue, type ValueRules } from "./sample-value.ts";
-import { ScopeLabels } from "./scope-labels.ts";
 import { countLongStrings } from "./string-converter.ts";
 import { SymbolsConverter } from "./symbols-converter.ts";
 import { PprofReceiverRules, type ProfileOrigin } from "./pprof-receiver.ts";

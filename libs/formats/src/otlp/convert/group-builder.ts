@@ -1,7 +1,8 @@
 import { ExactSums, WORD } from "@hearth/columns";
 import type { Labels } from "@hearth/labels";
 import type { SampleGroup } from "@hearth/profile";
-import { SPAN_ID_BYTES, TRACE_ID_BYTES, type LinkConverter } from "./link-converter.ts";
+import type { OtlpLink, OtlpSamples } from "../export/otlp-export.ts";
+import { indexOutOfRange, malformed } from "./converted-export.ts";
 
 /** Collects the samples of one label set, summing those with the same stack trace and link. */
 export class GroupBuilder {
@@ -80,4 +81,118 @@ function sumOf(a: number | bigint, b: number | bigint): number | bigint {
     if (Number.isSafeInteger(sum)) return sum;
   }
   return BigInt(a) + BigInt(b);
+}
+
+const SPAN_ID_BYTES = 8;
+const TRACE_ID_BYTES = 16;
+
+/**
+ * Deduplicates an export's span links by giving equal links the same number. Number 0 means that
+ * there is no link. A trace or span ID with the wrong length is treated as missing.
+ */
+export class LinkConverter {
+  readonly #numbers: Uint32Array;
+  readonly #spanIds: Uint8Array[] = [new Uint8Array(SPAN_ID_BYTES)];
+  readonly #traceIds: Uint8Array[] = [new Uint8Array(TRACE_ID_BYTES)];
+
+  constructor(links: readonly OtlpLink[]) {
+    const known = new Map([["".padEnd(TRACE_ID_BYTES + SPAN_ID_BYTES, "\u0000"), 0]]);
+    this.#numbers = Uint32Array.from(links, ({ traceId, spanId }) => {
+      const trace = sized(traceId, TRACE_ID_BYTES);
+      const span = sized(spanId, SPAN_ID_BYTES);
+      const key = Buffer.concat([trace, span]).toString("latin1");
+      const number = known.get(key) ?? this.#spanIds.length;
+      if (number === this.#spanIds.length) {
+        known.set(key, number);
+        this.#spanIds.push(span);
+        this.#traceIds.push(trace);
+      }
+      return number;
+    });
+    // Link index 0 always means that the sample has no link.
+    if (this.#numbers.length > 0) this.#numbers[0] = 0;
+  }
+
+  /** The number of distinct span links, including link 0, which means "no link". */
+  get count(): number {
+    return this.#spanIds.length;
+  }
+
+  /**
+   * Maps an index in the export's link table to a link number. Identical links share the same
+   * number.
+   *
+   * @throws {RejectedProfile} if the index is out of range.
+   */
+  number(index: number): number {
+    if (index === 0) return 0;
+    const number = this.#numbers[index];
+    if (number !== undefined) return number;
+    throw indexOutOfRange("link", index, { table: "link_table", count: this.#numbers.length });
+  }
+
+  spanId(number: number): Uint8Array {
+    return this.#spanIds[number]!;
+  }
+
+  traceId(number: number): Uint8Array {
+    return this.#traceIds[number]!;
+  }
+}
+
+function sized(id: Uint8Array, sizeBytes: number): Uint8Array {
+  return id.length === sizeBytes ? id : new Uint8Array(sizeBytes);
+}
+
+export interface ValueRules {
+  /**
+   * The factor by which each value is multiplied. It is the sampling period when CPU sample counts
+   * are converted to CPU time, and 1 otherwise.
+   */
+  readonly scale: bigint;
+  /** Whether a sample may have several values without a timestamp for each, as in off-CPU. */
+  readonly hasManyValues: boolean;
+}
+
+const INT64_LIMIT = 2n ** 63n;
+
+/**
+ * Returns the total value of sample `index`. This is the sum of its values or, if it has none, the
+ * number of its timestamps. A sample with several values must have one timestamp per value, except
+ * in off-CPU profiles.
+ *
+ * @returns the exact total, which may be negative. Totals above 2^53 are returned as bigints.
+ * @throws {RejectedProfile} if the numbers of values and timestamps don't match, or if the total
+ *   does not fit in 64 bits.
+ */
+export function sampleValue(samples: OtlpSamples, index: number, rules: ValueRules): number | bigint {
+  const { valueCount, timestampCount } = samples;
+  const values = valueCount[index]!;
+  const timestamps = timestampCount[index]!;
+  if (values === 0 && timestamps === 0)
+    throw malformed("sample has neither values nor timestamps", "send at least one of them");
+  if (values > 1 && values !== timestamps && !rules.hasManyValues) {
+    throw malformed(
+      `sample has ${values} values and ${timestamps} timestamps`,
+      "send one value, or one for each timestamp",
+    );
+  }
+  const sum = values === 0 ? timestamps : sumOfValues(samples, index);
+  return rules.scale === 1n ? inRange(sum) : scaled(sum, rules.scale);
+}
+
+function sumOfValues({ value, wideValue }: OtlpSamples, index: number): number | bigint {
+  return wideValue.get(index) ?? value[index]!;
+}
+
+function scaled(value: number | bigint, scale: bigint): number | bigint {
+  const product = Number(value) * Number(scale);
+  return Number.isSafeInteger(product) ? product : inRange(BigInt(value) * scale);
+}
+
+function inRange(value: number | bigint): number | bigint {
+  if (typeof value === "number" || (value < INT64_LIMIT && value >= -INT64_LIMIT)) return value;
+  throw malformed(
+    `sample value does not fit in 64 bits: value=${value} (event counts are multiplied by the period)`,
+  );
 }

@@ -7,7 +7,7 @@
  */
 import { knownSampleType } from "@hearth/labels/known-types";
 import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
-import type { AttributeReader } from "./attribute-reader.ts";
+import type { AttributeReader } from "./attributes.ts";
 import { RejectedProfile } from "./converted-export.ts";
 import type { ProfileKind } from "./profile-kind.ts";
 

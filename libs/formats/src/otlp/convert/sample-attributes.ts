@@ -1,7 +1,6 @@
 import { indexOutOfRange, malformed } from "./converted-export.ts";
-import type { AttributeFilter } from "./attribute-policy.ts";
-import type { AttributeReader, TextAttribute } from "./attribute-reader.ts";
-import { namesService, NO_SERVICE, serviceOf, type ServiceCandidate } from "./service-name.ts";
+import type { AttributeFilter, AttributeReader, TextAttribute } from "./attributes.ts";
+import { namesService, NO_SERVICE, serviceOf, type ServiceCandidate } from "./service-identity.ts";
 
 /**
  * The labels that a sample's own attributes contribute to its series. Instances are interned, so

@@ -1,5 +1,5 @@
 import { GENERATED_NAME_MARK, stableJavaName, type StringColumn } from "@hearth/symbols";
-import { mayBeMangled, type Demangle } from "../../normalize/mangled-names.ts";
+import { mayBeMangled, type Demangle } from "../../normalize/function-names.ts";
 import type { OtlpStrings } from "../export/otlp-export.ts";
 
 /**

@@ -6,11 +6,11 @@ import {
   type StringColumn,
   type Symbols,
 } from "@hearth/symbols";
-import type { Demangle } from "../../normalize/mangled-names.ts";
+import type { Demangle } from "../../normalize/function-names.ts";
 import type { OtlpDictionary } from "../export/otlp-export.ts";
-import type { AttributeReader } from "./attribute-reader.ts";
+import type { AttributeReader } from "./attributes.ts";
 import { indexOutOfRange, malformed, type ConvertLimits } from "./converted-export.ts";
-import { finish, hashBytes, mix } from "./content-hash.ts";
+import { finish, hashBytes, mix } from "./profile-payload.ts";
 import { isFirstMappingEmpty } from "./first-entries.ts";
 import { convertLocations, NO_LOCATION, type ConvertedLocations } from "./location-converter.ts";
 import { convertStrings, StringIndexes, textIndex } from "./string-converter.ts";

@@ -1,8 +1,9 @@
 import { DictionaryBuilder } from "../export/dictionary-builder.ts";
-import { requireDictionary, unsupportedLayout } from "../export/layout-error.ts";
 import {
-  profileIdText,
   DEFAULT_OTLP_LIMITS,
+  profileIdText,
+  requireDictionary,
+  unsupportedLayout,
   type OtlpAttribute,
   type OtlpExport,
   type OtlpLimits,
@@ -12,21 +13,19 @@ import {
   type OtlpValueType,
 } from "../export/otlp-export.ts";
 import { SamplesBuilder } from "../export/samples-builder.ts";
-import { EntryCounter } from "./entry-counter.ts";
-import { readJsonAttribute } from "./json-attribute.ts";
-import { readJsonDictionary } from "./json-dictionary.ts";
+import { EntryCounter, readJsonAttribute, readJsonDictionary } from "./json-dictionary.ts";
 import {
   fieldOf,
   idOf,
   indexOf,
   integerOf,
-  type JsonObject,
   listOf,
   malformedJson,
   objectOf,
+  parseJson,
   textOf,
+  type JsonObject,
 } from "./json-values.ts";
-import { parseJson } from "./parse-json.ts";
 
 /**
  * Decodes a JSON export. Accepts both OTLP's JSON format (hex IDs, integer enums, unknown fields

@@ -1,16 +1,16 @@
 import type { DictionaryBuilder, Uint64Parts } from "../export/dictionary-builder.ts";
-import type { EntryCounter } from "./entry-counter.ts";
-import { readJsonAttribute } from "./json-attribute.ts";
+import type { OtlpAttribute, OtlpAttributeValue, OtlpLimits } from "../export/otlp-export.ts";
 import {
   fieldOf,
   idOf,
   indexOf,
   int32Of,
   integerOf,
-  type JsonObject,
   listOf,
+  malformedJson,
   objectOf,
   textOf,
+  type JsonObject,
 } from "./json-values.ts";
 
 const TRACE_ID_BYTES = 16;
@@ -119,4 +119,57 @@ class JsonDictionaryReader {
 function uint64PartsOf(value: unknown, name: string): Uint64Parts {
   const number = BigInt.asUintN(64, integerOf(value, name));
   return { low: Number(number & 0xff_ff_ff_ffn), high: Number(number >> 32n) };
+}
+
+/** Decodes a `KeyValue` or `KeyValueAndUnit`. The unit is dropped. */
+export function readJsonAttribute(attribute: JsonObject): OtlpAttribute {
+  return {
+    key: textOf(fieldOf(attribute, "key"), "key"),
+    keyIndex: indexOf(fieldOf(attribute, "keyStrindex", "key_strindex"), "keyStrindex"),
+    value: readAnyValue(objectOf(fieldOf(attribute, "value"), "value")),
+  };
+}
+
+/**
+ * Decodes an `AnyValue` that holds a string or an integer, either directly or as the only element
+ * of a list. Returns `undefined` for all other values.
+ */
+function readAnyValue(value: JsonObject): OtlpAttributeValue {
+  const list = fieldOf(value, "arrayValue", "array_value");
+  if (list === undefined) return readScalar(value);
+  const elements = listOf(fieldOf(objectOf(list, "arrayValue"), "values"), "arrayValue.values");
+  return elements.length === 1 ? readScalar(objectOf(elements[0], "arrayValue.values")) : undefined;
+}
+
+function readScalar(value: JsonObject): OtlpAttributeValue {
+  const text = fieldOf(value, "stringValue", "string_value");
+  if (text !== undefined) return textOf(text, "stringValue");
+  const integer = fieldOf(value, "intValue", "int_value");
+  if (integer !== undefined) return String(integerOf(integer, "intValue"));
+  const index = fieldOf(value, "stringValueStrindex", "string_value_strindex");
+  return index === undefined ? undefined : indexOf(index, "stringValueStrindex");
+}
+
+/** Enforces size limits while an export is being decoded. */
+export class EntryCounter {
+  readonly #limits: OtlpLimits;
+  #entryCount = 0;
+  #listedCount = 0;
+
+  constructor(limits: OtlpLimits) {
+    this.#limits = limits;
+  }
+
+  /** Counts one table entry, profile or sample, and throws if the export has too many. */
+  countEntry(): void {
+    if (++this.#entryCount > this.#limits.maxEntryCount) throw malformedJson("it has too many entries");
+  }
+
+  /**
+   * Counts one element of an index list, such as a location in a stack. Throws if the export has
+   * too many such elements in total.
+   */
+  countListed(): void {
+    if (++this.#listedCount > this.#limits.maxListedCount) throw malformedJson("its lists are too long");
+  }
 }

@@ -3,8 +3,7 @@ import { create } from "@bufbuild/protobuf";
 import { type Profile, ProfileSchema } from "@hearth/proto/google/v1";
 
 import { profileToDot } from "./dot-text.ts";
-import { shortFunctionName } from "./short-name.ts";
-import { percentText, valueText } from "./value-text.ts";
+import { percentText, shortFunctionName, valueText } from "./label-text.ts";
 
 /**
  * Builds a profile with one sample per line. Each line is a stack, leaf first, followed by a space

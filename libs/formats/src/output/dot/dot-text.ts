@@ -2,10 +2,18 @@ import { posix } from "node:path";
 
 import type { Profile } from "@hearth/proto/google/v1";
 
-import { type CallEdge, type CallNode, clipped, type Frame, frameParts, frameText } from "./call-graph.ts";
-import { byWeight, type DrawnGraph, selectGraph } from "./select-nodes.ts";
-import { shortFunctionName } from "./short-name.ts";
-import { percentText, valueText } from "./value-text.ts";
+import {
+  byWeight,
+  clipped,
+  frameParts,
+  frameText,
+  selectGraph,
+  type CallEdge,
+  type CallNode,
+  type DrawnGraph,
+  type Frame,
+} from "./call-graph.ts";
+import { percentText, shortFunctionName, valueText } from "./label-text.ts";
 
 /**
  * Renders a profile as a Graphviz graph in the style of `pprof -dot`. A box gets larger as its self

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { drawDiff, drawFlameGraph, encodeMergedTree } from "./flame-graphs.ts";
-import type { EncodedResponse } from "../message/encoded-response.ts";
+import type { EncodedResponse } from "../message.ts";
 
 /**
  * Generates stacks and assigns each to one of four backends. Only a few function names are used, so

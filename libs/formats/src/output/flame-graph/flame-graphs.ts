@@ -15,7 +15,7 @@ import {
 } from "@hearth/tree";
 
 import { encodeBars } from "./encode-bars.ts";
-import type { EncodedResponse } from "../message/encoded-response.ts";
+import type { EncodedResponse } from "../message.ts";
 
 /** Encoded call trees, as query backends return them. */
 export type EncodedTrees = readonly Uint8Array[];

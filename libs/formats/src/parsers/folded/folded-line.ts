@@ -1,4 +1,4 @@
-import { VALUE_LIMIT } from "../../reading/profiles.ts";
+import { VALUE_LIMIT } from "../../parsed/profile-kinds.ts";
 import { HASH, isWhitespace, type Lines } from "../../reading/text.ts";
 
 /** The three numbers that Austin writes in its full mode. */

@@ -9,7 +9,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { bytesTag, numberTag, WireReader } from "@hearth/columns/protobuf";
 import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { FormatError } from "../../parsed/format-error.ts";
-import { decodeModifiedUtf8 } from "./modified-utf8.ts";
+import { decodeModifiedUtf8 } from "./chunk-reader.ts";
 
 const MAX_ENTRIES = scaledLimit(2_000_000);
 

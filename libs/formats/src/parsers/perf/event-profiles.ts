@@ -1,9 +1,9 @@
 import type { ParsedCallTree } from "../../parsed/parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../../parsed/format-error.ts";
 import type { LabelSet, ParsedProfile, ParseOptions, ProfileKind } from "../../parsed/parsed-profile.ts";
-import { MAX_PROFILES, SAMPLE_COUNT, sampledCpuTime } from "../../reading/profiles.ts";
+import { MAX_PROFILES, SAMPLE_COUNT, sampledCpuTime } from "../../parsed/profile-kinds.ts";
 import { SamplesBuilder } from "../../parsed/samples-builder.ts";
-import type { SampleHeader } from "./sample-header.ts";
+import type { SampleHeader } from "./line-syntax.ts";
 
 /**
  * The maximum number of commands (process names) that get a `comm` label, since each one creates a

@@ -5,8 +5,7 @@ import { Defects } from "../../reading/defects.ts";
 import { FrameNames } from "../../reading/frame-names.ts";
 import { decodeText, HASH, Lines, quote, TAB, toUtf8 } from "../../reading/text.ts";
 import { EventProfiles } from "./event-profiles.ts";
-import { findSymbol, nameEnd, type ByteRange } from "./frame-line.ts";
-import { parseSampleHeader, type SampleHeader } from "./sample-header.ts";
+import { findSymbol, nameEnd, parseSampleHeader, type ByteRange, type SampleHeader } from "./line-syntax.ts";
 
 const EMPTY_HEADER = parseSampleHeader("");
 /** Matches the lines that `-F +srcline` and `-F +srccode` add to a frame. */

@@ -1,7 +1,7 @@
 import { ParsedCallTree } from "../../parsed/parsed-call-tree.ts";
 import type { ParsedProfile, ParseOptions } from "../../parsed/parsed-profile.ts";
 import { JsonReader } from "../../reading/json.ts";
-import { memoryBytes, withoutEmpty } from "../../reading/profiles.ts";
+import { memoryBytes, withoutEmpty } from "../../parsed/profile-kinds.ts";
 import { SamplesBuilder } from "../../parsed/samples-builder.ts";
 import { V8NodeReader } from "./v8-nodes.ts";
 

@@ -1,1 +1,0 @@
-export { profileToDot } from "./dot-text.ts";

@@ -1,0 +1,35 @@
+import { fromBinary } from "@bufbuild/protobuf";
+import { CallTreeBuilder } from "@hearth/analysis/testing";
+import { ProfileSchema } from "@hearth/proto/google/v1";
+import { describe, expect, it } from "@jest/globals";
+
+import { type StackFormat, writeStacks } from "./stacks.ts";
+
+const LARGE = 2 ** 40 + 1;
+
+function written(format: StackFormat): Blob {
+  const builder = new CallTreeBuilder();
+  builder.addStack(["main"], 2);
+  builder.addStack(["main", "idle", "a;b\nc"], LARGE);
+  const tree = { ...builder.build(), files: ["", "", "", ""], line: [0, 7, 8, 9] };
+  return writeStacks({ tree, sampleValue: 0, type: "space", unit: "bytes" }, format);
+}
+
+describe("writeStacks", () => {
+  it("writes a folded line for each stack with a value, and replaces separators in names", async () => {
+    expect(await written("collapsed").text()).toBe(`main 2\nmain;idle;a:b c ${LARGE}\n`);
+  });
+
+  it("writes a pprof profile whose stacks start at the leaf", async () => {
+    const profile = fromBinary(ProfileSchema, new Uint8Array(await written("pprof").arrayBuffer()));
+    const nameAt = (locationId: bigint): string => {
+      const line = profile.location.find(({ id }) => id === locationId)?.line[0];
+      const name = profile.function.find(({ id }) => id === line?.functionId)?.name;
+      return `${profile.stringTable[Number(name)]}:${line?.line}`;
+    };
+    expect(profile.sample.map(({ locationId, value }) => [locationId.map(nameAt), value])).toEqual([
+      [["main:7"], [2n]],
+      [["a;b\nc:9", "idle:8", "main:7"], [BigInt(LARGE)]],
+    ]);
+  });
+});

@@ -1,1 +1,0 @@
-export { type StackFormat, writeStacks } from "./write-stacks.ts";

@@ -1,0 +1,240 @@
+import { ParsedCallTree, ROOT } from "../parsed/parsed-call-tree.ts";
+import type { ParsedProfile, ProfileKind } from "../parsed/parsed-profile.ts";
+import {
+  cpuTime,
+  kindOf,
+  MAX_PROFILES,
+  memoryBytes,
+  SAMPLE_COUNT,
+  wallTime,
+  withoutEmpty,
+  type OptionsWithKind,
+} from "../parsed/profile-kinds.ts";
+import { SamplesBuilder } from "../parsed/samples-builder.ts";
+import { Defects } from "../reading/defects.ts";
+import { isNumber, isWeight, JsonReader, WEIGHT, type JsonObject } from "../reading/json.ts";
+
+const SCHEMA = "https://www.speedscope.app/file-format-schema.json";
+const json = new JsonReader("speedscope");
+
+/**
+ * Profile names are truncated to this many characters, because a name may be a whole command line.
+ * The result fits within the default limit on the length of a label value.
+ */
+const MAX_NAME_LENGTH = 512;
+
+/** The sum of all profiles with the same name and unit. */
+interface Group {
+  readonly name: string;
+  readonly unit: string;
+  readonly samples: SamplesBuilder;
+}
+
+/**
+ * Parses a speedscope file with any number of sampled and evented profiles.
+ *
+ * @throws {FormatError} if the file is malformed.
+ */
+export function parseSpeedscope(bytes: Uint8Array, options: SpeedscopeOptions): ParsedProfile[] {
+  const { $schema = SCHEMA, shared, profiles, exporter } = json.object(json.parse(bytes), "the document");
+  if ($schema !== SCHEMA) throw json.unexpected($schema, "$schema", SCHEMA);
+  const reader = new ProfileReader(json.object(shared ?? {}, "shared"));
+  for (const [index, profile] of json.array(profiles, "profiles").entries()) reader.read(profile, index);
+  reader.defects.report(options);
+
+  const groups = [...reader.groups.values()];
+  const file = {
+    exporter: typeof exporter === "string" ? exporter : "",
+    units: groups.map(({ unit }) => unit),
+  };
+  return withoutEmpty(
+    groups.map((group) => ({
+      kind: chooseKind(group, file, options),
+      labels: group.name === "" ? [] : [{ name: "profile_name", value: group.name }],
+      tree: reader.tree,
+      samples: group.samples.build(),
+    })),
+  );
+}
+
+class ProfileReader {
+  readonly tree = new ParsedCallTree();
+  readonly groups = new Map<string, Group>();
+  readonly defects = new Defects({ format: "speedscope", positionName: "profile" });
+  readonly #frames: readonly number[];
+
+  constructor({ frames }: JsonObject) {
+    this.#frames = json.array(frames ?? [], "shared.frames").map((frame, index) => {
+      const path = `shared.frames[${index}]`;
+      const { name } = json.object(frame, path);
+      return this.tree.frame(this.tree.strings.internString(json.optionalString(name, `${path}.name`)));
+    });
+  }
+
+  read(value: unknown, index: number): void {
+    const path = `profiles[${index}]`;
+    const profile = json.object(value, path);
+    const { samples } = this.#groupOf(profile, path);
+    const { type } = profile;
+    if (type === "sampled") this.#readSampled(profile, path, samples);
+    else if (type === "evented") this.#readEvented(profile, index, samples);
+    else throw json.unexpected(type, `${path}.type`, '"sampled" or "evented"');
+  }
+
+  #groupOf({ name: rawName, unit = "none" }: JsonObject, path: string): Group {
+    const name = json.optionalString(rawName, `${path}.name`).slice(0, MAX_NAME_LENGTH).toWellFormed();
+    if (typeof unit !== "string" || !UNITS.includes(unit))
+      throw json.unexpected(unit, `${path}.unit`, `one of ${UNITS.join(", ")}`);
+    const key = `${unit} ${name}`;
+    const group = this.groups.get(key) ?? { name, unit, samples: new SamplesBuilder() };
+    if (this.groups.set(key, group).size > MAX_PROFILES)
+      throw json.error(`too many profiles: limit=${MAX_PROFILES} (not configurable)`, "split the file");
+    return group;
+  }
+
+  #readSampled(profile: JsonObject, path: string, samples: SamplesBuilder): void {
+    const stacks = json.array(profile["samples"], `${path}.samples`);
+    const weights = json.array(profile["weights"], `${path}.weights`);
+    if (weights.length !== stacks.length)
+      throw json.unexpected(weights.length, `${path}.weights.length`, `${stacks.length}, one per sample`);
+    for (const [index, weight] of weights.entries()) {
+      if (!isWeight(weight)) throw json.unexpected(weight, `${path}.weights[${index}]`, WEIGHT);
+      const samplePath = `${path}.samples[${index}]`;
+      let stack = ROOT;
+      for (const frame of json.array(stacks[index], samplePath))
+        stack = this.tree.child(stack, this.#frame(frame, samplePath));
+      if (weight > 0) samples.add(samples.sample(stack), weight);
+    }
+  }
+
+  #readEvented({ events, endValue }: JsonObject, profileIndex: number, samples: SamplesBuilder): void {
+    const path = `profiles[${profileIndex}].events`;
+    let stack = ROOT;
+    let now = -Infinity;
+    for (const [index, value] of json.array(events, path).entries()) {
+      const eventPath = `${path}[${index}]`;
+      const event = json.object(value, eventPath);
+      const { at } = event;
+      if (!isNumber(at)) throw json.unexpected(at, `${eventPath}.at`, "a number");
+      if (at < now) this.defects.add("events that go back in time were given no duration", profileIndex);
+      if (at > now && stack !== ROOT) samples.add(samples.sample(stack), at - now);
+      now = Math.max(now, at);
+      stack = this.#stackAfter(event, stack, eventPath);
+    }
+    if (stack === ROOT) return;
+    this.defects.add("frames that were never closed were counted until endValue", profileIndex);
+    if (isNumber(endValue) && endValue > now) samples.add(samples.sample(stack), endValue - now);
+  }
+
+  #stackAfter({ type, frame: index }: JsonObject, stack: number, path: string): number {
+    const frame = this.#frame(index, path);
+    if (type === "O") return this.tree.child(stack, frame);
+    if (type !== "C") throw json.unexpected(type, `${path}.type`, '"O" or "C"');
+    const { parent: parents, frame: frames } = this.tree.nodes;
+    if (stack === ROOT || frames[stack] !== frame)
+      throw json.unexpected(index, `the frame closed by ${path}`, "the innermost open frame");
+    return parents[stack]!;
+  }
+
+  #frame(index: unknown, path: string): number {
+    const frame = typeof index === "number" ? this.#frames[index] : undefined;
+    if (frame === undefined)
+      throw json.unexpected(index, `a frame of ${path}`, `an index below ${this.#frames.length}`);
+    return frame;
+  }
+}
+
+export type SpeedscopeOptions = OptionsWithKind & {
+  /** Whether the sender chose `kind` with a suffix such as `.wall`, or it is just a default. */
+  readonly hasKindSuffix?: boolean | undefined;
+};
+
+/** The properties of a whole file that help to interpret each of its profiles. */
+interface FileInfo {
+  readonly exporter: string;
+  /** The unit of each profile. */
+  readonly units: readonly string[];
+}
+
+const NANOS_PER_UNIT = new Map([
+  ["nanoseconds", 1],
+  ["microseconds", 1e3],
+  ["milliseconds", 1e6],
+  ["seconds", 1e9],
+]);
+
+const UNITS: readonly string[] = [...NANOS_PER_UNIT.keys(), "bytes", "none"];
+
+const UNSPECIFIED_BYTES: ProfileKind = { name: "memory", sampleTypes: [{ type: "samples", unit: "bytes" }] };
+const MEMORY_COUNT: ProfileKind = { name: "memory", sampleTypes: [SAMPLE_COUNT] };
+const EVENT_COUNT: ProfileKind = { name: "events", sampleTypes: [SAMPLE_COUNT] };
+
+/** By default, memray reports the memory that was in use at the peak. */
+const MEMRAY_BYTES = kindOf({ suffix: "inuse_space" });
+
+/**
+ * Decides what a profile measures, since the format records only its unit. We look at the profile's
+ * name first, because Austin writes different quantities, such as CPU time and wall time, into one
+ * file, and they must not be added up. If the name does not decide, we use the kind that the sender
+ * chose, provided that it fits the unit.
+ */
+function chooseKind(
+  { name, unit }: { readonly name: string; readonly unit: string },
+  file: FileInfo,
+  options: SpeedscopeOptions,
+): ProfileKind {
+  const { kind, hasKindSuffix } = options;
+  const chosen = hasKindSuffix === true ? kind : undefined;
+  if (unit === "bytes") {
+    if (/^memory (?:release|deallocation)\b/i.test(name)) return memoryBytes("free_space");
+    return (
+      rescaled(chosen, "bytes", 1) ?? (file.exporter.startsWith("memray") ? MEMRAY_BYTES : UNSPECIFIED_BYTES)
+    );
+  }
+  const scale = NANOS_PER_UNIT.get(unit);
+  if (scale === undefined) return unitlessKind(name, file, options);
+  if (/^cpu time\b/i.test(name)) return cpuTime(scale);
+  if (/^wall time\b/i.test(name) || chosen?.name === "wall") return wallTime(scale);
+  if (chosen?.name === "process_cpu") return cpuTime(scale);
+  // A file with several profiles is treated as wall time by default, because existing queries
+  // expect that. py-spy is an exception: it writes one profile per thread, and its values are CPU
+  // time because it leaves out idle time by default.
+  const defaultTime = file.units.length > 1 && !file.exporter.startsWith("py-spy") ? wallTime : cpuTime;
+  return rescaled(chosen, "nanoseconds", scale) ?? defaultTime(scale);
+}
+
+/**
+ * Decides what a profile without a unit counts. It is sampled time only if nothing in the file
+ * speaks against that.
+ */
+function unitlessKind(name: string, file: FileInfo, options: SpeedscopeOptions): ProfileKind {
+  const { kind, hasKindSuffix } = options;
+  // Only a title of plain words describes the values. Other names are threads or command lines.
+  const title = /^[a-z _()]+$/i.test(name) ? name.toLowerCase().replaceAll("_", " ") : "";
+  const { unit } = kind.sampleTypes[0]!;
+  if (hasKindSuffix === true && unit === "count") return kind;
+  // Other profiles in this file have a unit of time. If this profile measured time too, the
+  // exporter would have said so, so we treat its values as counts.
+  if (file.units.some((each) => NANOS_PER_UNIT.has(each)) && !file.units.includes("bytes"))
+    return EVENT_COUNT;
+  if (file.units.includes("bytes") || file.exporter.startsWith("memray")) {
+    if (/\bcpu\b/.test(title)) return kindOf({ sampleRateHz: options.sampleRateHz });
+    const { type } = chooseKind({ name: "", unit: "bytes" }, file, options).sampleTypes[0]!;
+    return type.endsWith("_space") ? kindOf({ suffix: type.replace("_space", "_objects") }) : MEMORY_COUNT;
+  }
+  if (hasKindSuffix === true) return kind;
+  if (/\bbytes\b/.test(title)) return UNSPECIFIED_BYTES;
+  const assumption =
+    "a profile states no unit, so its values were assumed to be counts, as its name suggests; to change that, " +
+    "end the service's name with a suffix such as .cpu, .inuse_space or .alloc_objects";
+  if (/\b(?:allocs?|allocations?|allocated|objects?|memory|heap)\b/.test(title))
+    return { ...MEMORY_COUNT, assumption };
+  return /\b(?:calls|exceptions|faults|misses|instructions)\b/.test(title)
+    ? { ...EVENT_COUNT, assumption }
+    : kind;
+}
+
+function rescaled(kind: ProfileKind | undefined, unit: string, scale: number): ProfileKind | undefined {
+  if (kind?.sampleTypes[0]?.unit !== unit) return undefined;
+  return { ...kind, sampleTypes: [{ ...kind.sampleTypes[0], scale }] };
+}

@@ -63,7 +63,6 @@ function removeLabel(all: readonly Series[], name: string): { series: Series[]; 
   return { series, seriesOf };
 }
 
-/** Groups the rows by series. */
 function groupRows(rows: RowColumns, seriesOf: Uint32Array, seriesCount: number): number[][] {
   const groups: number[][] = Array.from({ length: seriesCount }, () => []);
   for (let row = 0; row < rows.count; row++) groups[seriesOf[rows.series[row]!]!]!.push(row);

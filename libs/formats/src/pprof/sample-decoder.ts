@@ -4,7 +4,6 @@ import { Int64Builder, tableCapacity, Uint32Builder, Uint64Builder } from "./gro
 import type { PprofLabels, PprofSamples } from "./pprof-profile.ts";
 import { resolveIds, type IdColumn } from "./resolve-ids.ts";
 
-/** Decodes samples and their labels. */
 export class SampleDecoder {
   readonly #reader: WireReader;
   readonly #locationEnd: Uint32Builder;

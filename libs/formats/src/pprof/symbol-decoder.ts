@@ -4,7 +4,6 @@ import { tableCapacity, Uint32Builder, Uint64Builder } from "./growing-columns.t
 import type { PprofFunctions, PprofLines, PprofLocations, PprofMappings } from "./pprof-profile.ts";
 import { hasZeroId, repeatedId, resolveIds, type IdColumn } from "./resolve-ids.ts";
 
-/** Decodes mappings. */
 export class MappingDecoder {
   readonly #reader: WireReader;
   readonly #id: Uint64Builder;
@@ -92,7 +91,6 @@ export class MappingDecoder {
   }
 }
 
-/** Decodes locations and their lines. */
 export class LocationDecoder {
   readonly #reader: WireReader;
   readonly #id: Uint64Builder;
@@ -216,7 +214,6 @@ export class LocationDecoder {
   }
 }
 
-/** Decodes the `Function` messages in a pprof profile. */
 export class FunctionDecoder {
   readonly #reader: WireReader;
   readonly #id: Uint64Builder;

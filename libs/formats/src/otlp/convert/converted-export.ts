@@ -33,7 +33,6 @@ export interface ConvertedExport {
 /** Statistics about the conversion of an export, for use in metrics and logs. */
 export interface ConvertCounts {
   readonly receivedProfiles: number;
-  /** The number of profiles that were rejected. */
   readonly rejectedProfiles: number;
   readonly receivedSamples: number;
   /** The number of stack traces that were dropped because the sum of their values is negative. */

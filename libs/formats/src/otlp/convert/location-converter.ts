@@ -61,7 +61,6 @@ export function convertLocations(
 interface Conversion {
   readonly functions: FunctionColumns;
   readonly binaries: Uint32Array;
-  /** Flags of each mapping. */
   readonly flags: Uint8Array;
   readonly table: LocationTable;
 }

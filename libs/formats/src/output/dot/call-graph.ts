@@ -209,7 +209,6 @@ export function frameText(frame: Frame): string {
   return frameParts(frame).join(" ");
 }
 
-/** The part of a call graph that is drawn. */
 export interface DrawnGraph extends CallGraph {
   /** The number of nodes that the graph had before it was trimmed. */
   readonly nodeCount: number;

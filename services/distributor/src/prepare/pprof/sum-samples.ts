@@ -8,7 +8,6 @@ import type { StoredType } from "./sample-types.ts";
 export interface SummableSamples {
   /** For each selected sample, the index of its stack trace. */
   readonly stacktrace: Uint32Array;
-  /** Number of stack traces. */
   readonly stacktraceCount: number;
   /** For each selected sample, its index in the original profile. */
   readonly sample: Uint32Array;

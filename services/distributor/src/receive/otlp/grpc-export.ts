@@ -95,7 +95,6 @@ export interface RawExport {
 const NAME = "RawExport";
 const PACKAGE = "hearth.distributor";
 
-/** Schema of {@link RawExport}. */
 const rawExportSchema: DescMessage = describeRawExport();
 
 /** `ProfilesService`, except that `Export` takes a {@link RawExport}. */

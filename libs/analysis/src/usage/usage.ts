@@ -102,11 +102,15 @@ export function tallyOf(series: SeriesProfiles): Tally {
  * usual pause between two recordings. So unless profiles are weighted, each also fills that pause.
  * Otherwise, recording 10 seconds of every 5 minutes would look like a row of spikes.
  *
- * @param holdMs - the longest time that one profile stands for, or 0. It serves as the interval if
- *   no series has two profiles.
+ * @param effectiveDurationMs - the longest time that one profile stands for, or 0. It serves as the
+ *   interval if no series has two profiles.
  */
-export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, holdMs = 0): Usage {
-  const intervalMs = usualInterval(series) ?? (holdMs || DEFAULT_INTERVAL_MS);
+export function measureUsage(
+  series: readonly SeriesProfiles[],
+  grid: TimeGrid,
+  effectiveDurationMs = 0,
+): Usage {
+  const intervalMs = usualInterval(series) ?? (effectiveDurationMs || DEFAULT_INTERVAL_MS);
   const steps = { grid, sums: zeros(grid), counts: zeros(grid) };
   const gridEndMs = Math.round(grid.startMs + grid.stepCount * grid.stepMs);
   let [endMs, wholeCount] = [-Infinity, 0];
@@ -114,8 +118,8 @@ export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, 
     const { timesMs, totals, profileCounts, startsMs = timesMs, endsMs, sumIntervalsMs, weights } = one;
     for (let i = 0; i < timesMs.length; i++) {
       const startMs = startsMs[i]!;
-      const untilMs = endsMs?.[i] ?? startMs + (holdMs || 1);
-      const pauseMs = sumIntervalsMs?.[i] ? 0 : Math.max(0, intervalMs - (holdMs || 1));
+      const untilMs = endsMs?.[i] ?? startMs + (effectiveDurationMs || 1);
+      const pauseMs = sumIntervalsMs?.[i] ? 0 : Math.max(0, intervalMs - (effectiveDurationMs || 1));
       const widthMs = Math.max(untilMs - startMs, weights || sumIntervalsMs?.[i] ? 0 : intervalMs);
       spreadOverSteps(steps, { startMs, widthMs, total: totals[i]!, count: weightedCount(one, i) });
       endMs = Math.max(endMs, untilMs === gridEndMs ? untilMs : untilMs + pauseMs);

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { Busboy, type BusboyInstance } from "@fastify/busboy";
-import { DomainError, RejectedError, shorten } from "@hearth/errors";
+import { DomainError, shorten, type RejectedError } from "@hearth/errors";
 import { type Clock, joinBytes, TimeSlicer } from "@hearth/runtime";
 import { invalidRequest, UnreadableProfileError } from "../../errors.ts";
 

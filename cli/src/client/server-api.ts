@@ -12,7 +12,7 @@ import { commandLine } from "@hearth/config/command-line";
 import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from "@hearth/errors";
 import type { ApiClient } from "@hearth/reports";
 import { CLIENT_ACCEPT } from "@hearth/reports/text/api";
-import { splitWarning, type EstimateWarning } from "@hearth/reports/text/estimates";
+import { readWarnings, type EstimateWarning } from "@hearth/reports/text/estimates";
 import { parseExplanation, type ExplainedCall } from "@hearth/reports/text/explanations";
 import type { RetryPolicy } from "@hearth/runtime";
 import { TENANT_HEADER } from "@hearth/tenancy";
@@ -80,17 +80,25 @@ export class ServerApi implements ApiClient {
   }
 
   async call<Q extends DescMessage, R extends DescMessage>(
-    { parent, name, input, output }: DescMethodUnary<Q, R>,
+    method: DescMethodUnary<Q, R>,
     request: MessageInitShape<Q>,
     signal: AbortSignal,
   ): Promise<MessageShape<R>> {
-    const text = await this.post(
-      `${parent.typeName}/${name}`,
-      toJsonString(input, create(input, request)),
-      signal,
-    ).catch(explainInvalidSelector(request));
+    return (await this.callWithHeaders(method, request, signal)).message;
+  }
+
+  async callWithHeaders<Q extends DescMessage, R extends DescMessage>(
+    { parent, name, input, output }: DescMethodUnary<Q, R>,
+    request: MessageInitShape<Q>,
+    signal: AbortSignal,
+  ): Promise<{ message: MessageShape<R>; headers: FetchResponse["headers"] }> {
+    const content = { body: toJsonString(input, create(input, request)), type: "application/json" };
+    const { bytes, headers } = await this.#send(`${parent.typeName}/${name}`, content, signal).catch(
+      explainInvalidSelector(request),
+    );
     try {
-      return fromJson(output, JSON.parse(text), { ignoreUnknownFields: true });
+      const text = new TextDecoder().decode(bytes);
+      return { message: fromJson(output, JSON.parse(text), { ignoreUnknownFields: true }), headers };
     } catch (cause) {
       throw new FailedPreconditionError(
         `the response is not from Hearth; check --url: url=${this.address.url}`,
@@ -105,27 +113,31 @@ export class ServerApi implements ApiClient {
     signal: AbortSignal,
   ): Promise<Uint8Array> {
     const body = new Blob([toBinary(input, create(input, request))]);
-    return this.#send(`${parent.typeName}/${name}`, { body, type: "application/proto" }, signal).catch(
+    return this.#send(`${parent.typeName}/${name}`, { body, type: "application/proto" }, signal).then(
+      ({ bytes }) => bytes,
       explainInvalidSelector(request),
     );
   }
 
   get(path: string, signal: AbortSignal): Promise<Uint8Array> {
     const labelSelector = new URLSearchParams(path.split("?")[1]).get("selector");
-    return this.#send(path, undefined, signal).catch(explainInvalidSelector({ labelSelector }));
+    return this.#send(path, undefined, signal).then(
+      ({ bytes }) => bytes,
+      explainInvalidSelector({ labelSelector }),
+    );
   }
 
   /** Sends JSON or a file, and returns the text of the response. */
   async post(path: string, body: string | Blob, signal: AbortSignal): Promise<string> {
     const type = typeof body === "string" ? "application/json" : "application/octet-stream";
-    return new TextDecoder().decode(await this.#send(path, { body, type }, signal));
+    return new TextDecoder().decode((await this.#send(path, { body, type }, signal)).bytes);
   }
 
   async #send(
     path: string,
     content: { body: string | Blob; type: string } | undefined,
     signal: AbortSignal,
-  ): Promise<Uint8Array> {
+  ): Promise<{ bytes: Uint8Array; headers: FetchResponse["headers"] }> {
     const { url, tenant, token, skippedTokenVariable } = this.address;
     const headers = {
       accept: CLIENT_ACCEPT,
@@ -168,12 +180,12 @@ export class ServerApi implements ApiClient {
             accessAdvice(rejection, { role: this.#role, token, skippedTokenVariable }),
           );
     }
-    const { warning, estimate } = splitWarning(response.headers.get("x-hearth-warning"));
+    const { warning, estimate } = readWarnings(response.headers);
     if (warning) this.warnings.add(warning);
     if (estimate) this.estimates.push(estimate);
     const explanation = response.headers.get("x-hearth-explanation");
     if (explanation) this.explanations?.push(parseExplanation(path, explanation));
-    return bytes;
+    return { bytes, headers: response.headers };
   }
 }
 

@@ -36,7 +36,7 @@ it.each([
 
 it("skips what the server has, and goes on after a file that it rejects", async () => {
   const responses = [
-    Response.json({ reason: "The file already exists." }),
+    Response.json({ reason: "any text" }, { headers: { "x-hearth-file-exists": "true" } }),
     Response.json({ shouldInitiateUpload: true }),
     Response.json({ code: "invalid_argument", message: "too large" }, { status: 413 }),
     Response.json({ shouldInitiateUpload: true }),

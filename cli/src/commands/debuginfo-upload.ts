@@ -7,7 +7,7 @@ import { fileProblem } from "@hearth/config";
 import { DebugInfoLevel, debugInfoLevelOf, readBuildIds, readElf, type RangeSource } from "@hearth/elf";
 import { CanceledError, failureText, InvalidArgumentError } from "@hearth/errors";
 import { DebuginfoService, FileMetadata_Type } from "@hearth/proto/debuginfo/v1alpha1";
-import { DEBUG_UPLOAD_REASONS } from "@hearth/reports/text/api";
+import { FILE_EXISTS_HEADER } from "@hearth/reports/text/api";
 import { retry, systemClock, systemRandom, throwIfAborted, type Clock, type Random } from "@hearth/runtime";
 import { Argument } from "commander";
 
@@ -72,12 +72,12 @@ export async function uploadFiles(
   for (const [index, { path, sizeBytes, buildId: gnuBuildId, hash, hasCode, detail }] of files.entries()) {
     const type = hasCode ? FileMetadata_Type.EXECUTABLE_FULL : FileMetadata_Type.EXECUTABLE_NO_TEXT;
     const file = { gnuBuildId, otelFileId: hash, name: basename(path), type };
-    const offer = await withRetries(() => api.call(shouldInitiateUpload, { file }, signal));
+    const { message: offer, headers } = await withRetries(() =>
+      api.callWithHeaders(shouldInitiateUpload, { file }, signal),
+    );
     out.write(`[${index + 1}/${files.length}] ${path} (${gnuBuildId}, ${(sizeBytes / 1e6).toFixed(1)} MB): `);
     if (!offer.shouldInitiateUpload) {
-      const exists =
-        offer.reason === DEBUG_UPLOAD_REASONS.exists ||
-        offer.reason === DEBUG_UPLOAD_REASONS.exists_without_lines;
+      const exists = headers.get(FILE_EXISTS_HEADER) === "true";
       counts[exists ? "skipped" : "failed"]++;
       out.write(exists ? "the server has it\n" : `declined: ${offer.reason}\n`);
       continue;

@@ -128,6 +128,11 @@ describe("debuginfo.v1alpha1", () => {
       { object },
     );
     expect(await api.call("ListDebuginfo", {}, "other")).toEqual({});
+    const repeated = await api.post("ShouldInitiateUpload", {
+      headers: { ...ACME, "content-type": "application/json" },
+      body: JSON.stringify({ file: { gnuBuildId: "abcd", name: "shop", type: 1 } }),
+    });
+    expect(repeated.headers.get("x-hearth-file-exists")).toBe("true");
     await api.call("DeleteDebuginfo");
     expect(await api.offer()).toMatchObject({ shouldInitiateUpload: true });
     expect(await api.offer("../x")).toMatchObject({ code: "invalid_argument" });

@@ -12,7 +12,7 @@ import {
   ObjectMetadataSchema,
   type ListDebuginfoResponse,
 } from "@hearth/proto/debuginfo/v1alpha1";
-import { DEBUG_UPLOAD_REASONS } from "@hearth/reports/text/api";
+import { FILE_EXISTS_HEADER } from "@hearth/reports/text/api";
 import {
   responseFormKey,
   encodedMessage,
@@ -23,7 +23,23 @@ import {
 import { tenantOfPush } from "@hearth/tenancy";
 import { buildOf, REQUEST_COST_BYTES, uploadTimeoutMs, type Uploads } from "./uploads.ts";
 
-type OfferOutcome = keyof typeof DEBUG_UPLOAD_REASONS;
+/**
+ * The responses when a client offers to upload a debug file. Pyroscope's clients compare two of
+ * these texts, so those must not change: Alloy asks again later only after `in_progress`, and
+ * profilecli fails only after `disabled`.
+ */
+const OFFER_REASONS = {
+  in_progress:
+    "A previous upload is still in-progress and not stale yet (only stale uploads can be retried).",
+  disabled: "DebugInfo upload disabled",
+  granted: "The server does not have this file yet.",
+  exists: "The file already exists.",
+  exists_without_lines:
+    "The file already exists, but has no usable DWARF. To replace it, upload a better file under another name, or delete it first.",
+  no_build_id: "Files without a GNU build ID are not stored.",
+} as const;
+
+type OfferOutcome = keyof typeof OFFER_REASONS;
 
 const FILE_TYPES = [FileMetadata_Type.EXECUTABLE_FULL, FileMetadata_Type.EXECUTABLE_NO_TEXT];
 const READ_MAX_BYTES = 64 << 10;
@@ -41,7 +57,9 @@ export function debuginfoRpc(uploads: Uploads): ServiceRegistration {
           throw error;
         });
         metrics.offers.inc({ outcome });
-        return { shouldInitiateUpload: outcome === "granted", reason: DEBUG_UPLOAD_REASONS[outcome] };
+        if (outcome === "exists" || outcome === "exists_without_lines")
+          context.responseHeader.set(FILE_EXISTS_HEADER, "true");
+        return { shouldInitiateUpload: outcome === "granted", reason: OFFER_REASONS[outcome] };
       },
       async uploadFinished(request, context) {
         await store.finish(buildOf(tenantOf(context), request), context.signal);

@@ -193,13 +193,14 @@ class Loader {
 
   finish(): Readonly<Record<string, unknown>> {
     const settings = Object.entries(this.#schemas).map(([name]) => [name, this.#valuesOf(name)] as const);
-    this.#problems.push(...this.#catalog.entries.flatMap((entry) => this.#variableProblem(entry) ?? []));
+    const variableProblems = this.#catalog.entries.flatMap((entry) => this.#variableProblem(entry) ?? []);
+    this.#problems.push(...variableProblems);
     if (this.#problems.length === 0) {
       for (const [name, values] of settings)
         this.#problems.push(...(this.#schemas[name]?.check(values) ?? []));
     }
     if (this.#problems.length === 0) return Object.fromEntries(settings);
-    const isExplained = this.#problems.some((problem) => problem.includes("-config.expand-env"));
+    const isExplained = variableProblems.length > 0;
     const hints = this.#variableHint === undefined || isExplained ? [] : [this.#variableHint];
     throw new SettingsError([...this.#problems, ...hints]);
   }

@@ -278,6 +278,7 @@ function EventSummary({
   const { headline, detail, time } = describeEvent(event, profileType(typeId), useNow());
   const tone = toneOf(event.finding);
   const cause = isCodeChange(event.finding) ? event.finding?.causes[0] : undefined;
+  const isCauseInHeadline = event.finding?.verdict === "leak";
   // A leak's size is in its second sentence.
   const note = event.type === "leak" ? detail : describeCoincidence(event);
   const page = { service, type: typeParam(typeId) };
@@ -294,7 +295,7 @@ function EventSummary({
         {time}
         {cause ? (
           <>
-            {(cause.callee || !headline.includes("`")) && <Sentence text={` · \`${cause.functionName}\``} />}
+            {(cause.callee || !isCauseInHeadline) && <Sentence text={` · \`${cause.functionName}\``} />}
             {cause.callee && <Sentence text={` calls \`${cause.callee}\``} />}
             {upgradeOf(cause) && ` · ${upgradeOf(cause)}`}
             {" · "}

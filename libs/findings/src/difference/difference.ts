@@ -104,7 +104,8 @@ export function describeCode(
   const largest = `The largest ${list.length > 1 ? "changes are" : "change is"} in ${new Intl.ListFormat("en-GB").format(list)}.`;
   if (!hotspot) return largest;
   const first = describeHotspot(hotspot, whole, profileTypeId);
-  return named.every(([name]) => first.includes(inBackticks(name))) ? first : `${first} ${largest}`;
+  const mentioned = new Set([hotspot.functionName, hotspot.callee, hotspot.reachedFrom]);
+  return named.every(([name]) => mentioned.has(name)) ? first : `${first} ${largest}`;
 }
 
 function describeHotspot(hotspot: Hotspot, whole: number, profileTypeId: string): string {

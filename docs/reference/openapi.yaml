@@ -526,6 +526,8 @@ paths:
           headers:
             X-Hearth-Warning:
               $ref: "#/components/headers/Warning"
+            X-Hearth-Estimate:
+              $ref: "#/components/headers/Estimate"
             X-Hearth-Explanation:
               $ref: "#/components/headers/Explanation"
           content:
@@ -602,6 +604,8 @@ paths:
           headers:
             X-Hearth-Warning:
               $ref: "#/components/headers/Warning"
+            X-Hearth-Estimate:
+              $ref: "#/components/headers/Estimate"
             X-Hearth-Explanation:
               $ref: "#/components/headers/Explanation"
           content:
@@ -647,6 +651,8 @@ paths:
           headers:
             X-Hearth-Warning:
               $ref: "#/components/headers/Warning"
+            X-Hearth-Estimate:
+              $ref: "#/components/headers/Estimate"
             X-Hearth-Explanation:
               $ref: "#/components/headers/Explanation"
           content:
@@ -707,6 +713,8 @@ paths:
           headers:
             X-Hearth-Warning:
               $ref: "#/components/headers/Warning"
+            X-Hearth-Estimate:
+              $ref: "#/components/headers/Estimate"
             X-Hearth-Explanation:
               $ref: "#/components/headers/Explanation"
           content:
@@ -761,6 +769,8 @@ paths:
           headers:
             X-Hearth-Warning:
               $ref: "#/components/headers/Warning"
+            X-Hearth-Estimate:
+              $ref: "#/components/headers/Estimate"
             X-Hearth-Explanation:
               $ref: "#/components/headers/Explanation"
           content:
@@ -3674,6 +3684,11 @@ components:
     Warning:
       description: Why the result may be incomplete, which parameters were ignored, and the error of an
         estimate.
+      schema:
+        type: string
+    Estimate:
+      description: Present if the result is an estimate. A JSON object that docs/reference/query-api.md
+        describes.
       schema:
         type: string
     Explanation:

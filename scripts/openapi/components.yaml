@@ -33,6 +33,9 @@ headers:
   Warning:
     description: Why the result may be incomplete, which parameters were ignored, and the error of an estimate.
     schema: { type: string }
+  Estimate:
+    description: Present if the result is an estimate. A JSON object that docs/reference/query-api.md describes.
+    schema: { type: string }
   Explanation:
     description: The JSON form of `hearth.v1.Explanation`, which says what was read, why, and how long it took.
     schema: { type: string }

@@ -241,6 +241,7 @@ paths:
           description: The graph, in the requested format.
           headers: &warning
             X-Hearth-Warning: { $ref: "#/components/headers/Warning" }
+            X-Hearth-Estimate: { $ref: "#/components/headers/Estimate" }
             X-Hearth-Explanation: { $ref: "#/components/headers/Explanation" }
           content:
             application/json: &flamebearer

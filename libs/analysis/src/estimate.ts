@@ -11,6 +11,19 @@ export interface Estimate {
   readonly errorPercent?: number;
 }
 
+/** The response header that is present if the result is an estimate. Its value is JSON. */
+export const ESTIMATE_HEADER = "x-hearth-estimate";
+
+/** The value of {@link ESTIMATE_HEADER}: what `X-Hearth-Warning` says in its last sentence. */
+export interface EstimateHeader extends Pick<Estimate, "samplingInterval"> {
+  /** Names the value that has the error. It is the start of a sentence that ends in "±5%". */
+  readonly claim: string;
+  /** How far that value may be off, in percent of it. */
+  readonly errorPercent: number;
+  /** How many characters at the start of `X-Hearth-Warning` are about something else. */
+  readonly otherWarningsLength: number;
+}
+
 /** The warning about an estimate starts with these words. It comes last, and has no semicolon. */
 export const ESTIMATE_WARNING_START = "this result is an estimate";
 

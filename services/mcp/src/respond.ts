@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { Server, type ApiClient, type UiLocation } from "@hearth/reports";
 import { createMcpServer } from "@hearth/reports/mcp";
 import { CLIENT_ACCEPT } from "@hearth/reports/text/api";
-import { splitWarning } from "@hearth/reports/text/estimates";
+import { readWarnings } from "@hearth/reports/text/estimates";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
 import { createMcpHandler } from "@modelcontextprotocol/server";
 
@@ -71,7 +71,7 @@ function clientOf(transport: Transport, { limitConcurrency }: McpRequest): ApiCl
         () => transport.unary(method, signal, QUERY_TIMEOUT_MS, headers, request),
         signal,
       );
-      const { warning, estimate } = splitWarning(header.get("x-hearth-warning"));
+      const { warning, estimate } = readWarnings(header);
       if (estimate) client.estimates.push(estimate);
       if (warning) client.warnings.add(warning);
       return message;

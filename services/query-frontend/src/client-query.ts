@@ -1,10 +1,16 @@
 import { create, toJsonString } from "@bufbuild/protobuf";
-import { errorOf, type Estimate, ESTIMATE_WARNING_START } from "@hearth/analysis/estimate";
+import {
+  errorOf,
+  type Estimate,
+  type EstimateHeader,
+  ESTIMATE_WARNING_START,
+} from "@hearth/analysis/estimate";
 import { InvalidArgumentError } from "@hearth/errors";
 import { ExplanationSchema, type PlanExplanation, PlanExplanationSchema } from "@hearth/proto/hearth/v1";
 import type { Clock } from "@hearth/runtime";
 
 import type { MatchedTotals } from "./estimates.ts";
+import type { QueryWarnings } from "./query-context.ts";
 
 export const EXPLANATION_HEADER = "x-hearth-explanation";
 
@@ -62,14 +68,22 @@ export class ClientQuery {
     return estimate;
   }
 
-  /** The sentence for the warning header, if the result is an estimate. */
-  get warning(): string | undefined {
+  /**
+   * If the result is an estimate, adds a warning that says so, which must remain the last one.
+   *
+   * @returns the value for the header `X-Hearth-Estimate`, or undefined if the result is exact.
+   */
+  reportEstimate(warnings: QueryWarnings): string | undefined {
     if (!this.#stated) return undefined;
-    const { claim, percent } = this.#stated;
-    return (
-      `${ESTIMATE_WARNING_START} from a part of the samples: ${claim} +/-${percent}% ` +
-      `(sampling_interval=${this.#estimate!.samplingInterval}), send the header X-Hearth-Exact: true for exact numbers`
+    const { claim, percent: errorPercent } = this.#stated;
+    const { samplingInterval } = this.#estimate!;
+    const otherWarningsLength = warnings.header?.length ?? 0;
+    warnings.add(
+      `${ESTIMATE_WARNING_START} from a part of the samples: ${claim} +/-${errorPercent}% ` +
+        `(sampling_interval=${samplingInterval}), send the header X-Hearth-Exact: true for exact numbers`,
     );
+    const header: EstimateHeader = { samplingInterval, claim, errorPercent, otherWarningsLength };
+    return JSON.stringify(header);
   }
 
   /** The value for {@link EXPLANATION_HEADER}, if the client has asked for it. */

@@ -1,5 +1,6 @@
 import type { DescMethod, DescService, Message, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
+import { ESTIMATE_HEADER } from "@hearth/analysis/estimate";
 import {
   acceptsOption,
   responseFormKey,
@@ -66,7 +67,8 @@ function queryHandler(frontend: QueryFrontend, query: Query<DescMethod>) {
     call.warnings.addIgnored("fields", unusedFields(request));
     try {
       const response = await frontend.counter.count(call.tenants, () => query(frontend, request, call));
-      if (clientQuery.warning) call.warnings.add(clientQuery.warning);
+      const estimate = clientQuery.reportEstimate(call.warnings);
+      if (estimate) context.responseHeader.set(ESTIMATE_HEADER, estimate);
       return response;
     } finally {
       if (clientQuery.explanation) context.responseHeader.set(EXPLANATION_HEADER, clientQuery.explanation);

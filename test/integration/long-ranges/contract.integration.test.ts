@@ -69,11 +69,13 @@ function rowsOf(count: number, labelsOf: (id: number) => object, value = 1000n):
 
 describe("an estimate", () => {
   it("says so, explains itself, and is not an incomplete result", async () => {
-    const { result, warning, plans, read } = await graphOf(
+    const { result, warning, estimate, otherWarnings, plans, read } = await graphOf(
       open(fleet.stored, { failOnPartialResponse: true }),
     );
     expect(result).not.toEqual(nodes);
     expect(warning).toMatch(/^this result is an estimate[^;]*X-Hearth-Exact[^;]*$/u);
+    expect(warning).toContain(`${estimate!.claim} +/-${estimate!.errorPercent}%`);
+    expect(otherWarnings).toBe("");
     expect(plans).toMatchObject([{ query: "tree", reason: expect.stringContaining("budget") }]);
     expect(plans[0]!.fetchedBytes).toBeGreaterThan(0);
     expect(read).toContain("rollups");
@@ -84,6 +86,7 @@ describe("an estimate", () => {
     const request = { url: "/pyroscope/render", query, headers: { "x-scope-orgid": "acme" } };
     const { headers } = await renderApp(open().test.frontend).inject(request);
     expect(Object.values(headers)).toContainEqual(expect.stringContaining("this result is an estimate"));
+    expect(JSON.parse(String(headers["x-hearth-estimate"]))).toMatchObject({ otherWarningsLength: 0 });
   });
 
   it("opens no block for the hours that rollups serve", async () => {

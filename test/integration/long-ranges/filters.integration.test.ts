@@ -3,7 +3,7 @@ import { rollupPeriodOf, kindOfLevel } from "@hearth/block";
 import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
-import { splitWarning } from "@hearth/reports/text/estimates";
+import type { EstimateWarning } from "@hearth/reports/text/estimates";
 import { beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";
@@ -75,7 +75,7 @@ function open(timeBudgetMs: number, blocks = stored): World {
   return openWorld(blocks, { ...CLUSTER, backendCount: 2, tenantLimits: { timeBudgetMs } }, () => CALM);
 }
 
-const percentOf = ({ warning }: { warning: string }): number => splitWarning(warning).estimate!.errorPercent;
+const percentOf = ({ estimate }: { estimate: EstimateWarning | undefined }): number => estimate!.errorPercent;
 
 describe("with a filter for a small function", () => {
   it.each(QUESTIONS)("a %s is exact if that fits the overdraft", async (_, question) => {
@@ -87,9 +87,9 @@ describe("with a filter for a small function", () => {
 
   it.each(QUESTIONS)("a %s states the error of what is left, also from the cache", async (_, question) => {
     const world = open(1);
-    const { warning } = await explained((options) => question(world, options));
+    const { warning, estimate } = await explained((options) => question(world, options));
     expect(warning).toMatch(/the selected stacks|the smallest series/u);
-    expect(percentOf({ warning })).toBeGreaterThan(30);
+    expect(percentOf({ estimate })).toBeGreaterThan(30);
     expect(await explained((options) => question(world, options))).toMatchObject({ warning });
   });
 

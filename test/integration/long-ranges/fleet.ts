@@ -4,6 +4,7 @@ import type { CallOptions } from "@connectrpc/connect";
 import { rollupPeriodOf, kindOfLevel } from "@hearth/block";
 import { ExplanationSchema } from "@hearth/proto/hearth/v1";
 import type { FlameGraph } from "@hearth/proto/querier/v1";
+import { readWarnings } from "@hearth/reports/text/estimates";
 import { type Random, seededRandom } from "@hearth/runtime";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
@@ -161,12 +162,15 @@ export async function explained<Result>(
   });
   const { plans } = fromJsonString(ExplanationSchema, received.get("X-Hearth-Explanation")!);
   const warning = received.get(WARNING_HEADER) ?? "";
+  const { estimate, warning: otherWarnings } = readWarnings(received);
   const read = [...new Set(plans.flatMap(({ datasets }) => Object.keys(datasets)))].sort();
   return {
     result,
     plans,
     warning,
     read,
-    samplingInterval: Number(/sampling_interval=(\d+)/u.exec(warning)?.[1] ?? 0),
+    estimate,
+    otherWarnings,
+    samplingInterval: estimate?.samplingInterval ?? 0,
   };
 }

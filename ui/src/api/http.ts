@@ -1,4 +1,4 @@
-import { splitWarning, type EstimateWarning } from "@hearth/reports/text/estimates";
+import { readWarnings, type EstimateWarning } from "@hearth/reports/text/estimates";
 
 import { wantsExact } from "../address/router.ts";
 import { randomToken } from "../browser/random.ts";
@@ -69,7 +69,7 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
     return new Promise(() => undefined);
   }
   if (!response.ok) throw await errorOf(response);
-  const { warning, estimate } = splitWarning(response.headers.get("X-Hearth-Warning"));
+  const { warning, estimate } = readWarnings(response.headers);
   // The search for missing symbols covers its own time range, so its margin of error must not be
   // shown as that of the page's numbers.
   if (!path.includes("BinariesService")) call.estimate = estimate;

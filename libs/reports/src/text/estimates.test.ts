@@ -1,20 +1,23 @@
 import type { Comparison } from "@hearth/findings";
 import { expect, it } from "@jest/globals";
 
-import { splitWarning } from "./estimates.ts";
+import { readWarnings } from "./estimates.ts";
 import { comparedSamplingInterval } from "./comparison.ts";
 
-const claim = "the total of the selected stacks is within 0.3%, and a value with 1% of it is within";
-const SENTENCE = `this result is an estimate from a part of the samples: ${claim} +/-2.3% (sampling_interval=1280000000), send the header X-Hearth-Exact: true for exact numbers`;
-const estimate = { samplingInterval: 1_280_000_000, claim, errorPercent: 2.3 };
+const estimate = { samplingInterval: 1_280_000_000, claim: "a value is within", errorPercent: 2.3 };
+
+function estimated(warning: string, otherWarningsLength: number): Record<string, string> {
+  const json = JSON.stringify({ ...estimate, otherWarningsLength });
+  return { "x-hearth-warning": warning, "x-hearth-estimate": json };
+}
 
 it.each([
-  { name: "no header", header: null, want: { warning: "" } },
-  { name: "only warnings", header: "a; b", want: { warning: "a; b" } },
-  { name: "only an estimate", header: SENTENCE, want: { warning: "", estimate } },
-  { name: "both", header: `a; b; ${SENTENCE}`, want: { warning: "a; b", estimate } },
-])("an estimate is not a warning: $name", ({ header, want }) => {
-  expect(splitWarning(header)).toEqual(want);
+  { name: "no header", headers: {}, want: { warning: "" } },
+  { name: "only warnings", headers: { "x-hearth-warning": "a; b" }, want: { warning: "a; b" } },
+  { name: "only an estimate", headers: estimated("roughly", 0), want: { warning: "", estimate } },
+  { name: "both", headers: estimated("a; b; roughly", 4), want: { warning: "a; b", estimate } },
+])("an estimate is not a warning: $name", ({ headers, want }) => {
+  expect(readWarnings(new Headers(headers))).toEqual(want);
 });
 
 it.each([

@@ -1,25 +1,17 @@
-import { errorOf, ESTIMATE_WARNING_START, type Estimate } from "@hearth/analysis/estimate";
+import { errorOf, ESTIMATE_HEADER, type Estimate, type EstimateHeader } from "@hearth/analysis/estimate";
 
 import { capitalize } from "./names.ts";
 
-/** The error of a result that was estimated from a subsample, as `X-Hearth-Warning` states it. */
-export interface EstimateWarning extends Pick<Estimate, "samplingInterval"> {
-  /** Names the value that has the error. It is the start of a sentence that ends in "±5%". */
-  readonly claim: string;
-  /** How far that value may be off, in percent of it. */
-  readonly errorPercent: number;
-}
+/** The error of a result that was estimated from a subsample. */
+export type EstimateWarning = Omit<EstimateHeader, "otherWarningsLength">;
 
-/** Separates the estimate in `X-Hearth-Warning` from the warnings about an incomplete result. */
-export function splitWarning(header: string | null): { warning: string; estimate?: EstimateWarning } {
-  const sentences = (header ?? "").split("; ");
-  const last = sentences.pop()!;
-  const found =
-    last.startsWith(ESTIMATE_WARNING_START) &&
-    /^[^:]*: ([^+]+) \+\/-([\d.e+]+)% \(sampling_interval=([\d.e+]+)/u.exec(last);
-  if (!found) return { warning: header ?? "" };
-  const estimate = { samplingInterval: Number(found[3]), claim: found[1]!, errorPercent: Number(found[2]) };
-  return { warning: sentences.join("; "), estimate };
+/** Returns a response's estimate, and apart from it the warnings about an incomplete result. */
+export function readWarnings(headers: Pick<Headers, "get">): { warning: string; estimate?: EstimateWarning } {
+  const warning = headers.get("x-hearth-warning") ?? "";
+  const json = headers.get(ESTIMATE_HEADER);
+  if (json === null) return { warning };
+  const { otherWarningsLength, ...estimate } = JSON.parse(json) as EstimateHeader;
+  return { warning: warning.slice(0, otherWarningsLength), estimate };
 }
 
 /** Returns the estimate with the largest error, which is an upper bound for all of them. */

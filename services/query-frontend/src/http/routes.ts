@@ -1,3 +1,4 @@
+import { ESTIMATE_HEADER } from "@hearth/analysis/estimate";
 import { CanceledError } from "@hearth/errors";
 import { acceptsOption } from "@hearth/rpc";
 import { callerOf, needs } from "@hearth/server";
@@ -70,7 +71,8 @@ async function respond(
     const parameters = new QueryParameters(new URL(request.url, "http://localhost").searchParams);
     const body = await frontend.counter.count(call.tenants, () => handler(frontend, parameters, call));
     call.warnings.addIgnored("parameters", parameters.unused());
-    if (call.clientQuery.warning) call.warnings.add(call.clientQuery.warning);
+    const estimate = call.clientQuery.reportEstimate(call.warnings);
+    if (estimate) void reply.header(ESTIMATE_HEADER, estimate);
     if (call.clientQuery.explanation) void reply.header(EXPLANATION_HEADER, call.clientQuery.explanation);
     const warning = call.warnings.header;
     if (warning !== undefined) void reply.header(WARNING_HEADER, warning);

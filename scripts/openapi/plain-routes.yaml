@@ -630,6 +630,11 @@ paths:
       operationId: compactionReport
       tags: [Operators]
       summary: Show the state of compaction
+      parameters:
+        - name: blocks
+          in: query
+          description: Adds the JSON field `blocks`, which says whose data the quarantined blocks hold.
+          schema: { type: string }
       responses:
         "200":
           description: &pageOrJson "A page, or JSON if the request has `Accept: application/json`."
@@ -638,15 +643,14 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/hearth.metastore.v1.GetCompactionReportResponse" }
         default: &rejection
-          description: "The request failed. The body is a page, or JSON with `Accept: application/json`."
+          description: The request failed.
           content:
-            text/html: *text
             application/json:
               schema: { $ref: "#/components/schemas/Error" }
     post:
       operationId: releaseBlocks
       tags: [Operators]
-      summary: Release quarantined blocks, or give up corrupt ones
+      summary: Release quarantined blocks, or discard corrupt ones
       requestBody:
         required: true
         content:
@@ -655,7 +659,7 @@ paths:
               type: object
               properties:
                 release: { type: array, items: { type: string }, description: Block IDs or `all`. }
-                give-up: { type: array, items: { type: string }, description: Block IDs. }
+                discard: { type: array, items: { type: string }, description: Block IDs. }
       responses:
         "200":
           description: "The request succeeded, and has `Accept: application/json`."

@@ -181,8 +181,9 @@ browserTest("operators return to their page, and see rejected pushes but no form
   const page = await open(ui, "metastore-nodes");
   await signIn(page, "watcher");
   await page.getByRole("button", { name: "watcher" }).waitFor();
+  await page.getByText("Changing the group needs the role operate").waitFor();
   expect(page.url()).toBe(`${server.url}/metastore-nodes`);
-  expect(await page.locator("form").count()).toBe(0);
+  expect(await page.locator("form, main button, th:text-is('Actions')").count()).toBe(0);
   expect(await page.locator(".server-nav").innerText()).not.toContain("Deletions");
   await saveScreenshot(page, "sign-in-monitor");
 

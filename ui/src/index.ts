@@ -5,4 +5,13 @@ export type { UiConfig } from "./api/ui-responses.ts";
 export type { UiSession } from "./api/ui-responses.ts";
 export { ASSET_PATH, ASSET_TYPES, type Bundle } from "./bundle/bundle.ts";
 export { BundleLoader, packageBundle } from "./bundle/bundle-loader.ts";
-export { CONTENT_SECURITY_POLICY, renderUiPage } from "./bundle/page.ts";
+export { CONTENT_SECURITY_POLICY, renderOperatorPage, renderUiPage } from "./bundle/page.ts";
+export { ANY_TERM, NO_SUFFRAGE } from "./operator/page-data.ts";
+export type {
+  BlockSummary,
+  CorruptBlockReport,
+  GroupView,
+  NodeView,
+  OperatorPage,
+  ReadOutcome,
+} from "./operator/page-data.ts";

@@ -93,13 +93,13 @@ export const run = defineCommand<Flags>({
 });
 
 async function pagesOf({ files, manifest }: Bundle, file: File, format = ""): Promise<Map<string, Page>> {
-  const config = escaped(JSON.stringify(CONFIG));
+  const config = JSON.stringify(CONFIG);
   const html = renderUiPage(manifest, {
     view: "file",
     baseHref: "./",
     config,
     session: "",
-    file: { name: escaped(file.name), format },
+    file: { name: file.name, format },
   });
   const assets = [...files].flatMap(([name, content]): [string, Page][] => {
     const type = ASSET_TYPES[extname(name)];
@@ -121,8 +121,4 @@ function send(response: ServerResponse, page: Page | undefined): void {
   response
     .writeHead(page ? 200 : 404, { ...headers, "content-type": page?.type ?? "text/plain" })
     .end(page?.content ?? "not found\n");
-}
-
-function escaped(text: string): string {
-  return text.replaceAll(/["&<>]/gu, (character) => `&#${character.codePointAt(0)};`);
 }

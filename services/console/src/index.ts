@@ -1,5 +1,4 @@
-export { metastorePages } from "./metastore-pages.ts";
-export { ConsoleService, type ConsoleDeps } from "./service.ts";
+export { ConsoleService, type ConsoleDeps, metastorePages } from "./service.ts";
 export { oidcSettings } from "./sign-in/oidc-settings.ts";
 export { openSignIn } from "./sign-in/open-sign-in.ts";
 export type { Member } from "./status/heartbeats.ts";

@@ -1,20 +1,25 @@
 import { setMaxListeners } from "node:events";
 import type { LimitsSource } from "@hearth/limits";
 import type { ServiceRegistration } from "@hearth/rpc";
-import { needs } from "@hearth/server";
+import { needs, type Routes } from "@hearth/server";
 import type { FastifyInstance } from "fastify";
 
-import type { CorruptBlock } from "./corruption-page/corrupt-blocks-page.ts";
-import { registerCorruptBlocksRoute } from "./corruption-page/corrupt-blocks-routes.ts";
+import { sendPage } from "./http/pages.ts";
+import { compactionRoutes, type CorruptBlock, registerCorruptBlocksRoute } from "./operator/block-routes.ts";
+import { type MetastoreDeps, nodeRoutes } from "./operator/node-routes.ts";
 import { type ClusterDeps, clusterService } from "./status/cluster-service.ts";
 import { limitsService } from "./status/limits-service.ts";
 import { type ScrapeDeps, scrapeService } from "./status/scrape-service.ts";
-import { registerDeletionsPage } from "./ui/operator-routes.ts";
 
 export interface ConsoleDeps extends ClusterDeps, ScrapeDeps {
   readonly limits: LimitsSource;
   /** Returns the corrupt blocks that the queries of this process have found. */
   readonly corruptBlocks: () => readonly CorruptBlock[];
+}
+
+/** Returns the routes of the operator pages for metastore nodes, compaction and retention. */
+export function metastorePages(deps: MetastoreDeps): readonly Routes[] {
+  return [nodeRoutes(deps), compactionRoutes(deps.leader)];
 }
 
 /** The part of the console that runs next to a query frontend: status APIs and operator pages. */
@@ -44,7 +49,7 @@ export class ConsoleService {
   }
 
   registerOperatorRoutes(app: FastifyInstance): void {
-    registerDeletionsPage(app);
+    app.get("/deletions", needs("delete"), (_, reply) => sendPage(reply, { type: "deletions" }));
     registerCorruptBlocksRoute(app, this.#deps.corruptBlocks);
   }
 }

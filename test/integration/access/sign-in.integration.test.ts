@@ -229,7 +229,7 @@ describe("a browser that opens a page", () => {
     await visitor.signIn("reader");
     const page = await visitor.send("a/deep/page", { headers: VISIT });
     expect(page.status).toBe(403);
-    expect(page.text).toMatch(/<base href="..\/..\/">.*<p>The token reader does not have the role monitor/su);
+    expect(page.text).toMatch(/<base href="..\/..\/">.*The token reader does not have the role monitor/su);
     expect(JSON.parse((await visitor.send("admin")).text)).toMatchObject({ code: "permission_denied" });
   });
 
@@ -237,7 +237,7 @@ describe("a browser that opens a page", () => {
     const adminUrl = await listen("admin", "");
     const visitor = new Visitor();
     const form = await visitor.send((await visitor.send(adminUrl, { headers: VISIT })).location);
-    expect(form.text).toContain('name="token"');
+    expect(form.text).toMatch(/data-page="[^"]*sign-in/u);
     expect(form.text).not.toContain("oidc-start");
     const body = new URLSearchParams({ token: testToken("watcher") });
     const { location } = await visitor.send(`${adminUrl}sign-in`, { method: "POST", body });

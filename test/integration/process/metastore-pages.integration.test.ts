@@ -4,22 +4,19 @@ import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { createClient, type Transport } from "@connectrpc/connect";
+import type { Transport } from "@connectrpc/connect";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
+import { type Member, metastorePages } from "@hearth/console";
 import { UnavailableError } from "@hearth/errors";
 import { MetastoreService, metastoreSettings } from "@hearth/metastore";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
-import { RaftNodeService } from "@hearth/proto/raft_node";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
-import { identifyCaller } from "@hearth/server";
+import { identifyCaller, plainErrorHandler } from "@hearth/server";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import type { GroupView } from "@hearth/ui";
 import { fastify, type FastifyInstance } from "fastify";
-
-import type { MetastoreTarget } from "../../../services/console/src/metastore-nodes/fetch-nodes.ts";
-import type { GroupView } from "../../../services/console/src/metastore-nodes/group-view.ts";
-import { registerNodesRoutes } from "../../../services/console/src/metastore-nodes/nodes-routes.ts";
 
 const POLL_MS = 10;
 const START_TIMEOUT_MS = 60_000;
@@ -27,13 +24,13 @@ const JSON_TYPE = { accept: "application/json" };
 
 describe("the pages about a group of three metastores", () => {
   const opened = new AsyncDisposableStack();
-  let targets: readonly MetastoreTarget[] = [];
+  let targets: readonly Member[] = [];
   let app: FastifyInstance;
   let url: string;
 
   beforeAll(async () => {
     const transports = await startMetastores(3, opened);
-    targets = transports.map((transport, at) => targetOf(`metastore-${at}`, transport));
+    targets = transports.map((transport, at) => ({ address: `metastore-${at}`, transport }));
     app = await serve(() => targets, transports[0]!);
     opened.use(app);
     url = await app.listen({ host: "127.0.0.1", port: 0 });
@@ -47,9 +44,6 @@ describe("the pages about a group of three metastores", () => {
     expect(page.headers["content-type"]).toBe("text/html; charset=utf-8");
     expect(page.headers["content-security-policy"]).toContain("default-src 'none'");
     expect(view.nodes).toHaveLength(3);
-    expect(view.nodes.every(({ serverId }) => page.body.includes(`<th scope="row">${serverId}</th>`))).toBe(
-      true,
-    );
   });
 
   it("make another node the leader", async () => {
@@ -99,25 +93,20 @@ describe("the pages about a group of three metastores", () => {
   it("test a read, and show its duration", async () => {
     const { term } = await settled();
     const path = `${url}/metastore-client-test`;
-    expect(await (await fetch(path)).text()).toContain("<button>Read now</button>");
-    const form = { method: "POST", body: new URLSearchParams() };
-    expect(await (await fetch(path, form)).text()).toMatch(/Responded after [0-9.]+ ms/u);
-    const response = await fetch(path, { ...form, headers: JSON_TYPE });
-    expect(await response.json()).toMatchObject({ type: "responded", term });
+    const response = await fetch(path, { method: "POST", body: new URLSearchParams() });
+    expect(await response.json()).toMatchObject({ type: "responded", term, elapsedMs: expect.any(Number) });
   });
 
   it("show the other nodes if one does not respond", async () => {
     const all = targets;
     const { nodes } = await settled();
-    targets = [...all.slice(0, 2), targetOf("metastore-2", deadTransport)];
-    const page = await app.inject("/metastore-nodes");
+    targets = [...all.slice(0, 2), { address: "metastore-2", transport: deadTransport }];
     const found = await view();
     targets = all;
-    expect(page.statusCode).toBe(200);
     expect(found.nodes).toHaveLength(2);
     expect(found.silent).toEqual([{ type: "silent", address: "metastore-2", reason: "nobody there" }]);
     expect(nodes.map(({ serverId }) => serverId)).toEqual(expect.arrayContaining([...found.missing]));
-    expect(page.body).toContain("Members that did not respond");
+    expect(found.missing).toHaveLength(1);
   });
 
   async function view(): Promise<GroupView> {
@@ -156,9 +145,13 @@ describe("the pages about a group of three metastores", () => {
 });
 
 it("the pages report that no metastore responds", async () => {
-  await using app = await serve(() => [targetOf("metastore-0", deadTransport)], deadTransport);
-  const page = await app.inject("/metastore-nodes");
-  expect(page.body).toContain("No leader");
+  await using app = await serve(() => [{ address: "metastore-0", transport: deadTransport }], deadTransport);
+  const view = await app.inject({ url: "/metastore-nodes", headers: JSON_TYPE });
+  expect(view.json()).toEqual({
+    nodes: [],
+    missing: [],
+    silent: [expect.objectContaining({ reason: "nobody there" })],
+  });
   const headers = { "content-type": "application/x-www-form-urlencoded" };
   const form = { method: "POST", url: "/metastore-nodes", headers, payload: "add=a&current-term=1" } as const;
   expect((await app.inject(form)).statusCode).toBe(503);
@@ -171,15 +164,12 @@ const deadTransport: Transport = {
   stream: () => Promise.reject(new UnavailableError("nobody there")),
 };
 
-function targetOf(address: string, transport: Transport): MetastoreTarget {
-  return { address, client: createClient(RaftNodeService, transport) };
-}
-
-async function serve(targets: () => readonly MetastoreTarget[], group: Transport): Promise<FastifyInstance> {
+async function serve(nodes: () => readonly Member[], leader: Transport): Promise<FastifyInstance> {
   const app = fastify({ logger: false }).addHook("onRequest", async ({ raw }) => {
     identifyCaller(raw, { multitenancyEnabled: false });
   });
-  await registerNodesRoutes(app, { nodes: { targets, group }, clock: systemClock });
+  app.setErrorHandler(plainErrorHandler(noopLogger));
+  for (const addTo of metastorePages({ nodes, leader, clock: systemClock })) await addTo(app);
   return app;
 }
 

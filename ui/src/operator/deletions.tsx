@@ -11,9 +11,10 @@ import { useConfig } from "../api/config.ts";
 import { session } from "../api/session.ts";
 import { invalidateQueries, useQuery } from "../api/use-query.ts";
 import { nowMs } from "../browser/clock.ts";
-import { Dialog } from "../controls/dialog.tsx";
+import { FormError } from "../controls/form.tsx";
 import { Pane } from "../controls/pane.tsx";
 import { Row, Section } from "../server/section.tsx";
+import { askFirst } from "./widgets.tsx";
 
 const REFRESH_MS = 5000;
 const FIELDS = [
@@ -44,93 +45,68 @@ export function Deletions(): VNode {
     refreshMs: REFRESH_MS,
   });
   return (
-    <div class="status">
-      <Section title="Delete profiles">
-        <DeletionForm />
-      </Section>
-      <Section title="Earlier deletions">
-        <Pane query={query}>
-          {({ deletions }) =>
-            deletions?.map((each) => (
-              <Row key={each.number} value={each.state}>
-                {each.wholeTenant ? "The whole tenant" : <code>{each.selector}</code>}{" "}
-                {periodOf(Number(each.start ?? 0), Number(each.end))}
-                <p class="quiet">
-                  {[formatTime(Number(each.requested), nowMs()), each.requestedBy, each.reason]
-                    .filter(Boolean)
-                    .join(" · ")}
-                </p>
-              </Row>
-            )) ?? <p class="status-row quiet">None</p>
-          }
-        </Pane>
-      </Section>
-    </div>
-  );
-}
-
-function DeletionForm(): VNode {
-  const [{ preview, problem }, setState] = useState<{ preview?: Preview; problem?: string }>({});
-  // The server records the name of a signed-in user, so the form need not ask for it.
-  const isSignedIn = Boolean(session.value?.name);
-  const showProblem = (error: Error): void => setState({ problem: error.message });
-  const onSubmit = (event: Event): void => {
-    event.preventDefault();
-    previewOf(new FormData(event.target as HTMLFormElement)).then(
-      (result) => setState({ preview: result }),
-      showProblem,
-    );
-  };
-  const confirm = ({ request }: Preview): void => {
-    setState({});
-    client("deleteProfiles", request).then(invalidateQueries, showProblem);
-  };
-  return (
     <>
-      <form class="deletion-form" onSubmit={onSubmit}>
-        {FIELDS.filter(({ name }) => name !== "requestedBy" || !isSignedIn).map(({ label, ...input }) => (
-          <label key={label} class="field">
-            <span>{label}</span>
-            <input spellcheck={false} {...input} />
-          </label>
-        ))}
-        {problem && (
-          <p class="bad" role="alert">
-            {problem}
-          </p>
-        )}
-        <button class="button main">Preview</button>
-      </form>
-      {preview && (
-        <Confirmation {...preview} onConfirm={() => confirm(preview)} onClose={() => setState({})} />
-      )}
+      <p class="intro">Deleted profiles disappear from queries at once, and from the bucket later.</p>
+      <div class="status">
+        <Section title="Delete profiles">
+          <DeletionForm />
+        </Section>
+        <Section title="Earlier deletions">
+          <Pane query={query}>
+            {({ deletions }) =>
+              deletions?.map((each) => (
+                <Row key={each.number} value={each.state}>
+                  {each.wholeTenant ? "The whole tenant" : <code>{each.selector}</code>}{" "}
+                  {periodOf(Number(each.start ?? 0), Number(each.end))}
+                  <p class="quiet">
+                    {[formatTime(Number(each.requested), nowMs()), each.requestedBy, each.reason]
+                      .filter(Boolean)
+                      .join(" · ")}
+                  </p>
+                </Row>
+              )) ?? <p class="status-row quiet">None</p>
+            }
+          </Pane>
+        </Section>
+      </div>
     </>
   );
 }
 
-function Confirmation({
-  request,
-  reach,
-  onConfirm,
-  onClose,
-}: Preview & { readonly onConfirm: () => void; readonly onClose: () => void }): VNode {
+function DeletionForm(): VNode {
+  const [problem, setProblem] = useState("");
+  const { tenant } = useConfig();
+  // The server records the name of a signed-in user, so the form need not ask for it.
+  const isSignedIn = Boolean(session.value?.name);
+  const showProblem = (error: Error): void => setProblem(error.message);
+  const confirm = ({ request, reach }: Preview): void => {
+    const title = `Delete up to ${plural(Number(reach.profiles ?? 0), "profile")}?`;
+    const text = (
+      <>
+        Tenant {tenant}: <code>{request.selector}</code> {periodOf(request.start, request.end)}, about{" "}
+        {formatBytes(Number(reach.sizeBytes ?? 0))}. This cannot be undone.
+      </>
+    );
+    askFirst({ title, text, label: "Delete permanently" }, () => {
+      client("deleteProfiles", request).then(invalidateQueries, showProblem);
+    });
+  };
+  const onSubmit = (event: Event): void => {
+    event.preventDefault();
+    setProblem("");
+    previewOf(new FormData(event.target as HTMLFormElement)).then(confirm, showProblem);
+  };
   return (
-    <Dialog title={`Delete up to ${plural(Number(reach.profiles ?? 0), "profile")}?`} onClose={onClose}>
-      <div class="deletion-form">
-        <p>
-          Tenant {useConfig().tenant}: <code>{request.selector}</code> {periodOf(request.start, request.end)},
-          about {formatBytes(Number(reach.sizeBytes ?? 0))}. This cannot be undone.
-        </p>
-        <p>
-          <button class="button" onClick={onClose}>
-            Cancel
-          </button>{" "}
-          <button class="button bad" onClick={onConfirm}>
-            Delete permanently
-          </button>
-        </p>
-      </div>
-    </Dialog>
+    <form class="deletion-form" onSubmit={onSubmit}>
+      {FIELDS.filter(({ name }) => name !== "requestedBy" || !isSignedIn).map(({ label, ...input }) => (
+        <label key={label} class="field">
+          <span>{label}</span>
+          <input spellcheck={false} {...input} />
+        </label>
+      ))}
+      <FormError problem={problem} />
+      <button class="button main">Preview</button>
+    </form>
   );
 }
 

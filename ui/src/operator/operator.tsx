@@ -1,6 +1,5 @@
-// The script for operator pages. The server renders most of their content as HTML, so that the
-// pages also work in processes without a query frontend. This script adds the header and the
-// interactive parts.
+// The script for the operator pages and the sign-in form. It is separate from that of the views,
+// because it also has to work in processes without a query frontend.
 import "../styles/tokens.css";
 import "../styles/base.css";
 import "../controls/controls.css";
@@ -24,7 +23,11 @@ import { Toasts } from "../controls/toast.tsx";
 import { ChangedSettings, Processes, RejectedPushes, useCluster } from "../server/cluster-sections.tsx";
 import { fetchServedPages, ServerNav } from "../server/server-nav.tsx";
 import { Stages } from "../server/stages.tsx";
+import { Compaction, CorruptBlocks } from "./block-pages.tsx";
 import { Deletions } from "./deletions.tsx";
+import { MetastoreClientTest, MetastoreNodes } from "./metastore-pages.tsx";
+import type { OperatorPage } from "./page-data.ts";
+import { SignIn } from "./sign-in.tsx";
 
 const TABS = { "./": "Services", compare: "Compare", file: "Open a file", status: "Server" };
 
@@ -53,22 +56,28 @@ function Header(served: ServedPages): VNode {
   );
 }
 
-function ClusterStatus(): VNode {
+function ProcessStatus({ hasCluster }: { readonly hasCluster: boolean }): VNode {
   return (
-    <Pane query={useCluster(true)}>
-      {(cluster) => (
-        <>
-          <Stages cluster={cluster} />
-          <div class="status">
-            <div>
-              <Processes cluster={cluster} />
-              <RejectedPushes cluster={cluster} />
+    <>
+      <p class="intro">
+        This process: <a href="ready?verbose">readiness</a>, <a href="metrics">metrics</a>,{" "}
+        <a href="api/v1/status/config">settings</a>, <a href="api/v1/status/buildinfo">version</a>.
+      </p>
+      <Pane query={useCluster(hasCluster)}>
+        {(cluster) => (
+          <>
+            <Stages cluster={cluster} />
+            <div class="status">
+              <div>
+                <Processes cluster={cluster} />
+                <RejectedPushes cluster={cluster} />
+              </div>
+              <ChangedSettings />
             </div>
-            <ChangedSettings />
-          </div>
-        </>
-      )}
-    </Pane>
+          </>
+        )}
+      </Pane>
+    </>
   );
 }
 
@@ -84,18 +93,52 @@ function TenantDeletions(): VNode {
   );
 }
 
-function mount(selector: string, content: VNode): void {
-  const element = document.querySelector(selector);
-  if (element) render(content, element);
+function Forbidden({ reason, signInUrl }: Record<"reason" | "signInUrl", string>): VNode {
+  return (
+    <p class="intro">
+      {reason} Ask an operator for this role, or <a href={signInUrl}>sign in as somebody else</a>.
+    </p>
+  );
+}
+
+function contentOf(page: OperatorPage): [title: string, content: VNode] {
+  switch (page.type) {
+    case "admin":
+      return ["Status", <ProcessStatus {...page} />];
+    case "metastore-nodes":
+      return ["Metastore nodes", <MetastoreNodes />];
+    case "metastore-client-test":
+      return ["Metastore client test", <MetastoreClientTest />];
+    case "compaction":
+      return ["Compaction and retention", <Compaction />];
+    case "corrupt-blocks":
+      return ["Corrupt blocks", <CorruptBlocks {...page} />];
+    case "deletions":
+      return ["Deletions", <TenantDeletions />];
+    case "forbidden":
+      return ["You may not do this", <Forbidden {...page} />];
+    case "sign-in":
+      return ["Sign in", <SignIn {...page} />];
+  }
 }
 
 startTheme();
 startTimeZone();
-// The sign-in form has no header, and needs nothing but the theme.
-if (document.querySelector("#header")) {
-  const [pages, response] = await Promise.all([fetchServedPages(), request("ui/session")]);
+const page = JSON.parse(document.body.dataset["page"]!) as OperatorPage;
+const [title, content] = contentOf(page);
+document.title = `${title} – Hearth`;
+if (page.type === "sign-in") render(content, document.body);
+else {
+  const [served, response] = await Promise.all([fetchServedPages(), request("ui/session")]);
   session.set(await response.json());
-  mount("#cluster", <ClusterStatus />);
-  mount("#deletions", <TenantDeletions />);
-  mount("#header", <Header {...pages} />);
+  render(
+    <>
+      <Header {...served} />
+      <main class="page">
+        <h1>{title}</h1>
+        {content}
+      </main>
+    </>,
+    document.body,
+  );
 }

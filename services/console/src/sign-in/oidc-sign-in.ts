@@ -5,10 +5,10 @@ import { authorityOf } from "@hearth/tenancy";
 import { parseCookie } from "cookie";
 import type { FastifyReply, FastifyRequest } from "fastify";
 
+import { queryOf } from "../http/pages.ts";
 import { MAX_COOKIE_VALUE_BYTES, setCookie } from "./cookies.ts";
 import type { Challenge, OidcProvider, OidcUser } from "./oidc-provider.ts";
 import type { OidcSettings } from "./oidc-settings.ts";
-import { queryOf } from "./return-path.ts";
 
 const TRIP_COOKIE = "hearth_sign_in";
 const TRIP_MS = 10 * 60_000;

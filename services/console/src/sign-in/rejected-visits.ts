@@ -3,9 +3,7 @@ import { callerOf } from "@hearth/server";
 import { type AuthRejection, authRejectionError, type RequiredRole } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { escapeHtml } from "../html/escape-html.ts";
-import { renderPage } from "../html/page-frame.ts";
-import { sendPage } from "../html/page-responses.ts";
+import { sendPage } from "../http/pages.ts";
 import { localPath, withReturn } from "./return-path.ts";
 
 /** Handles the rejections of all routes that are added to `app` or its children from now on. */
@@ -44,9 +42,8 @@ function needsSignIn({ reason }: AuthRejection): boolean {
 function sendNoAccessPage(reply: FastifyReply, rejection: AuthRejection): FastifyReply {
   const { root, signInLink } = placeOf(reply.request);
   const { message } = authRejectionError(rejection);
-  const body = `<p>${escapeHtml(message.charAt(0).toUpperCase() + message.slice(1))}.</p>
-<p>Ask an operator for this role, or <a href="${escapeHtml(signInLink)}">sign in as somebody else</a>.</p>`;
-  return sendPage(reply.code(403), renderPage({ title: "You may not do this", body, root }));
+  const reason = `${message.charAt(0).toUpperCase()}${message.slice(1)}.`;
+  return sendPage(reply.code(403), { type: "forbidden", reason, signInUrl: signInLink }, root);
 }
 
 /** Returns the way from the requested page up to the root, and from there to the sign-in form. */

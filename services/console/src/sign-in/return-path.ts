@@ -13,7 +13,3 @@ export function localPath(wanted: string | null): string {
 export function withReturn(page: string, returnPath: string): string {
   return returnPath === "" ? page : `${page}?return=${encodeURIComponent(returnPath)}`;
 }
-
-export function queryOf({ url }: { readonly url: string }): URLSearchParams {
-  return new URLSearchParams(url.includes("?") ? url.slice(url.indexOf("?")) : "");
-}

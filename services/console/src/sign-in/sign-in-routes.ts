@@ -3,7 +3,7 @@ import { callerOf, needs } from "@hearth/server";
 import type { UiSession } from "@hearth/ui";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
-import { acceptForms, sendJson } from "../html/page-responses.ts";
+import { acceptForms } from "../http/pages.ts";
 import { CALLBACK_PATH } from "./oidc-settings.ts";
 import type { SignIn } from "./sign-in.ts";
 
@@ -29,7 +29,7 @@ export async function registerSignInRoutes(app: FastifyInstance, options: Sessio
     scope.get("/oidc-start", onlyGet, (_, reply) => signIn().beginOidc(reply));
     scope.get(`/${CALLBACK_PATH}`, onlyGet, (_, reply) => signIn().finishOidc(reply));
     scope.get("/ui/session", needs("none"), (request, reply) =>
-      sendJson(reply, JSON.stringify(sessionOf(request, options) ?? null)),
+      reply.type("application/json").send(JSON.stringify(sessionOf(request, options) ?? null)),
     );
   });
 }

@@ -5,12 +5,11 @@ import { callerOf, CHALLENGE } from "@hearth/server";
 import type { Identity } from "@hearth/tenancy";
 import type { FastifyReply, FastifyRequest } from "fastify";
 
-import { formOf, sendPage } from "../html/page-responses.ts";
+import { formOf, queryOf, sendPage } from "../http/pages.ts";
 import { MAX_COOKIE_VALUE_BYTES, setCookie } from "./cookies.ts";
 import type { OidcUser } from "./oidc-provider.ts";
 import type { OidcSignIn, Trip } from "./oidc-sign-in.ts";
-import { localPath, queryOf } from "./return-path.ts";
-import { renderSignInPage } from "./sign-in-page.ts";
+import { localPath, withReturn } from "./return-path.ts";
 
 const TOKEN_SESSION_MS = 12 * 3_600_000;
 /** A user's groups are fixed at sign-in, so this is how long a change at the provider can take. */
@@ -171,8 +170,8 @@ export class SignIn {
     // The OIDC flow must begin under the host name at which it will end, or its cookie would be
     // missing.
     const redirectUrl = this.redirectUrlFor(reply.request);
-    const oidcUrl = redirectUrl && new URL("oidc-start", redirectUrl).href;
-    return sendPage(reply, renderSignInPage({ returnPath, oidcUrl, problem }));
+    const oidcUrl = redirectUrl && withReturn(new URL("oidc-start", redirectUrl).href, returnPath);
+    return sendPage(reply, { type: "sign-in", action: withReturn("sign-in", returnPath), oidcUrl, problem });
   }
 }
 

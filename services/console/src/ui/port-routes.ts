@@ -1,11 +1,11 @@
-import type { Routes } from "@hearth/server";
+import { needs, type Routes } from "@hearth/server";
 import { BundleLoader } from "@hearth/ui";
 import type { FastifyInstance } from "fastify";
 
+import { sendPage } from "../http/pages.ts";
 import { explainRejectedVisits } from "../sign-in/rejected-visits.ts";
 import { SignIn, type SignInDeps } from "../sign-in/sign-in.ts";
 import { registerSignInRoutes } from "../sign-in/sign-in-routes.ts";
-import { registerAdminHome } from "./operator-routes.ts";
 import { registerUiRoutes, registerUiSupport, type UiOptions } from "./ui-routes.ts";
 
 export interface UiDeps extends Omit<UiOptions, "loader" | "signIn"> {
@@ -34,15 +34,17 @@ export function uiRoutes({
     await registerSignInRoutes(app, options);
     return options;
   };
+  const registerAdminHome = (app: FastifyInstance, path: string) =>
+    app.get(path, needs("monitor"), (_, reply) => sendPage(reply, { type: "admin", hasCluster: hasViews }));
   return {
     async public(app) {
       const options = await registerShared(app, "public");
       if (hasViews) registerUiRoutes(app, options);
-      if (!isAdminExclusive) registerAdminHome(app, { paths: ["/admin"], hasCluster: hasViews });
+      if (!isAdminExclusive) registerAdminHome(app, "/admin");
     },
     async admin(app) {
       await registerShared(app, "admin");
-      registerAdminHome(app, { paths: ["/", "/admin"], hasCluster: hasViews });
+      for (const path of ["/", "/admin"]) registerAdminHome(app, path);
     },
   };
 }

@@ -10,7 +10,6 @@ import {
   type BundleLoader,
   OPERATOR_PAGES,
   type ServedPages,
-  CONTENT_SECURITY_POLICY,
   PYROSCOPE_PATHS,
   renderUiPage,
   type Bundle,
@@ -19,8 +18,7 @@ import {
 import { VIEW_PATHS, viewAt } from "@hearth/reports/text/address";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { escapeHtml } from "../html/escape-html.ts";
-import { sendJson } from "../html/page-responses.ts";
+import { sendHtml } from "../http/pages.ts";
 import { mustSignIn, redirectToSignIn } from "../sign-in/rejected-visits.ts";
 import { sessionOf, type SessionOptions } from "../sign-in/sign-in-routes.ts";
 
@@ -49,16 +47,9 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
       if (withSlash !== undefined) return reply.redirect(withSlash);
       if (mustSignIn(request, "read")) return redirectToSignIn(reply);
       const { manifest } = await recentBundle(options.loader);
-      const config = escapeHtml(pageConfig(request, options));
-      const session = escapeHtml(JSON.stringify(sessionOf(request, options)) ?? "");
-      return reply
-        .type("text/html; charset=utf-8")
-        .header("Content-Security-Policy", CONTENT_SECURITY_POLICY)
-        .header("Referrer-Policy", "same-origin")
-        .header("X-Content-Type-Options", "nosniff")
-        .send(
-          renderUiPage(manifest, { view: viewAt(path), baseHref: escapeHtml(baseHref), config, session }),
-        );
+      const config = pageConfig(request, options);
+      const session = JSON.stringify(sessionOf(request, options)) ?? "";
+      return sendHtml(reply, renderUiPage(manifest, { view: viewAt(path), baseHref, config, session }));
     });
   }
 }
@@ -78,21 +69,20 @@ export function registerUiSupport(app: FastifyInstance, options: UiOptions): voi
     );
   const roleOf = (path: string) =>
     app.declaredRoutes.find((route) => route.method === "GET" && route.path === `/${path}`)?.role;
-  app.get("/ui/pages", needs("none"), ({ raw }, reply) => {
+  app.get("/ui/pages", needs("none"), ({ raw }): ServedPages => {
     const mayOpen = (path: string): boolean => {
       const role = roleOf(path);
       return role !== undefined && callerOf(raw).may(role);
     };
-    const pages: ServedPages = {
+    return {
       hasViews: mayOpen(VIEW_PATHS.status),
       operatorPaths: Object.keys(OPERATOR_PAGES).filter(mayOpen),
     };
-    return sendJson(reply, pages);
   });
   app.get<{ Params: { name: string } }>(`/${ASSET_PATH}/:name`, needs("none"), async (request, reply) =>
     sendAsset(reply, await loader.current(), request.params.name),
   );
-  app.get("/ui/config", needs("read"), (request, reply) => sendJson(reply, configFor(request, options)));
+  app.get("/ui/config", needs("read"), (request) => configFor(request, options));
 }
 
 /**

@@ -1,8 +1,10 @@
-import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { create, toJson, type MessageInitShape } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { GetCompactionReportResponseSchema } from "@hearth/proto/hearth/metastore/v1";
+import { setUtc } from "@hearth/reports/text/times";
 
-import { renderCompactionPage } from "./compaction-page.ts";
+import type { Column } from "./columns.ts";
+import * as compaction from "./compaction-report.ts";
 
 type Report = MessageInitShape<typeof GetCompactionReportResponseSchema>;
 
@@ -18,20 +20,38 @@ const quarantined = {
   sinceMs: nowMs - 2n * HOUR_MS,
 };
 
-function pageOf(report: Report): string {
-  return renderCompactionPage(create(GetCompactionReportResponseSchema, { logTimeMs: nowMs, ...report }));
+setUtc(true);
+
+/** Returns the page's sentences and table rows as lines of text, with `|` between cells. */
+function pageOf(init: Report): string {
+  const message = create(GetCompactionReportResponseSchema, { logTimeMs: nowMs, ...init });
+  const report = {
+    ...(toJson(GetCompactionReportResponseSchema, message) as compaction.Report),
+    blocks: [
+      {
+        block: id,
+        sizeBytes: 2_048,
+        holds: [{ tenant: "acme", services: ["cart", "shop"] }],
+        fromMs: NOW_MS,
+        untilMs: NOW_MS + 60_000,
+      },
+    ],
+  };
+  const lines = <Row>(columns: readonly Column<Row>[], rows: readonly Row[] = []): string[] =>
+    rows.map((row) => columns.map(([, cell]) => cell(row) as string).join("|"));
+  return [
+    compaction.factsOf(report).join(" · "),
+    ...compaction.warningsOf(report),
+    ...lines(compaction.levelColumns(report), report.levels),
+    ...lines(compaction.jobColumns(report), report.jobs),
+    ...lines(compaction.quarantineColumns(report), report.quarantined),
+    ...lines(compaction.TENANT_COLUMNS, report.tenants),
+  ]
+    .join("\n")
+    .replaceAll("\u2009", " ");
 }
 
 describe("the compaction page", () => {
-  it("has no forms for those who may only look", () => {
-    const report = create(GetCompactionReportResponseSchema, {
-      quarantined: [quarantined],
-      quarantinedCount: 2,
-    });
-    const page = renderCompactionPage(report, [], { hasForms: false });
-    expect([page.includes(id), page.includes("<form")]).toEqual([true, false]);
-  });
-
   it.each<{ name: string; report: Report; shows: string }>([
     {
       name: "summarizes an empty report",
@@ -54,16 +74,12 @@ describe("the compaction page", () => {
           },
         ],
       },
-      shows:
-        '<th scope="row">0, segments</th><td class="number">12</td><td class="number">1.5 MB</td><td class="number">11</td>' +
-        '<td class="number">1.4 MB</td><td class="number">4</td><td class="number">0</td><td class="number">1m30s</td>',
+      shows: "0, segments|12|1.50 MB|11|1.40 MB|4|0|90 s",
     },
     {
       name: "shows a job that a worker holds",
       report: { jobs: [heldJob], jobCount: 1 },
-      shows:
-        '<th scope="row">7</th><td>merges level 1</td><td>acme, shard 3</td><td class="number">10</td>' +
-        '<td class="number">0 B</td><td>w-1</td><td class="number">12s left</td>',
+      shows: "7|merges level 1|acme, shard 3|10|0 B|w-1|12 s left|0",
     },
     {
       name: "uses the singular for one block and one job",
@@ -73,39 +89,27 @@ describe("the compaction page", () => {
     {
       name: "shows an object removal job",
       report: { jobs: [{ ...heldJob, isDeletion: true }], jobCount: 1 },
-      shows: "<td>removes objects</td>",
+      shows: "|removes objects|",
     },
     {
       name: "warns if there is work but no worker",
       report: { jobs: [waitingJob], jobCount: 1, levels: [{ level: 0, readyJobCount: 2 }] },
-      shows: '<p class="bad">There is work for 3 jobs, but no compaction worker is doing any.</p>',
+      shows: "There is work for 3 jobs, but no compaction worker is doing any.",
     },
     {
-      name: "says that it shows only the first jobs",
-      report: { jobs: [heldJob], jobCount: 101 },
-      shows: "Showing the first 1 of 101.",
+      name: "says why a job is set aside",
+      report: { jobs: [{ ...waitingJob, setAsideReason: "too large", setAsideUntilMs: nowMs + HOUR_MS }] },
+      shows: "|set aside for 1 h: too large|",
     },
     {
       name: "shows a quarantined block, the reason, and for how long",
       report: { quarantined: [quarantined], quarantinedCount: 1 },
-      shows:
-        `<th scope="row">${id}</th><td>acme, shard 3</td><td class="number">1</td>` +
-        '<td>its bytes are corrupt</td><td class="number">2h</td>',
-    },
-    {
-      name: "has a button that releases a block",
-      report: { quarantined: [quarantined], quarantinedCount: 1 },
-      shows: `<button name="release" value="${id}">Release</button>`,
-    },
-    {
-      name: "has a button that releases all blocks",
-      report: { quarantined: [quarantined], quarantinedCount: 200 },
-      shows: '<button name="release" value="all">Release all 200</button>',
+      shows: `${id}|acme, shard 3|1|its bytes are corrupt|2 h|acme: cart, shop|2026-01-01 00:00:00|2026-01-01 00:01:00|2.05 kB`,
     },
     {
       name: "shows how many objects wait for removal",
       report: { tombstones: { storedCount: 3, storedBytes: 4_000n, oldestSinceMs: nowMs - 60_000n } },
-      shows: "3 objects to remove, 4.0 kB, oldest waiting for 1m",
+      shows: "3 objects to remove, 4.00 kB, oldest waiting for 1 min",
     },
     {
       name: "shows when a tenant's data expires",
@@ -113,40 +117,39 @@ describe("the compaction page", () => {
         tenants: [
           {
             tenant: "acme",
-            retentionMs: 24n * HOUR_MS,
+            retentionMs: 60n * HOUR_MS,
             expiryBeginsMs: nowMs,
             expiryEndsMs: nowMs + HOUR_MS,
           },
         ],
         tenantCount: 1,
       },
-      shows:
-        '<td class="number">1d</td><td class="number">2026-01-01 00:00:00</td><td class="number">2026-01-01 01:00:00</td>',
+      shows: "|60 h|2026-01-01 00:00:00|2026-01-01 01:00:00|",
     },
     {
       name: "shows a tenant's limit on size",
       report: { tenants: [{ tenant: "acme", retentionBytes: 4_000n }], tenantCount: 1 },
-      shows: '<td class="number">4.0 kB</td>',
+      shows: "|4.00 kB|",
     },
     {
       name: "shows a downsampling job",
       report: { jobs: [{ ...heldJob, level: 3, outputLevel: 5 }], jobCount: 1 },
-      shows: "<td>sums level 3 per 5m</td>",
+      shows: "|merges level 3 into sums per 5 min|",
     },
     {
       name: "shows a job that merges the blocks of a finished day",
       report: { jobs: [{ ...heldJob, level: 3, outputLevel: 4 }], jobCount: 1 },
-      shows: "<td>merges level 3 by day</td>",
+      shows: "|merges level 3 into daily blocks|",
     },
     {
       name: "shows a job that builds a rollup",
       report: { jobs: [{ ...heldJob, level: 3, outputLevel: 10 }], jobCount: 1 },
-      shows: "<td>builds the rollup of a day</td>",
+      shows: "|merges level 3 into rollups of 24 h|acme|",
     },
     {
       name: "names the levels of downsampling",
       report: { levels: [{ level: 6, blockCount: 1 }] },
-      shows: '<th scope="row">6, sums per 1h</th>',
+      shows: "6, sums per 1 h|",
     },
     {
       name: "shows a tenant's downsampling, and at what age they start",
@@ -162,12 +165,12 @@ describe("the compaction page", () => {
         ],
         tenantCount: 1,
       },
-      shows: "<td>per 5m after 1w: 1 block, 2.0 kB; per 1h off: 2 blocks, 4.0 kB</td>",
+      shows: "|sums per 5 min after 7 days: 1 block, 2.00 kB; sums per 1 h off: 2 blocks, 4.00 kB",
     },
     {
       name: "shows unlimited retention",
       report: { tenants: [{ tenant: "acme" }], tenantCount: 1 },
-      shows: '<td class="number">unlimited</td><td class="number"></td><td class="number"></td>',
+      shows: "|unlimited|||",
     },
   ])("$name", ({ report, shows }) => {
     expect(pageOf(report)).toContain(shows);
@@ -175,25 +178,6 @@ describe("the compaction page", () => {
 
   it("does not warn while a worker holds a job", () => {
     const page = pageOf({ jobs: [heldJob], jobCount: 1, levels: [{ level: 0, readyJobCount: 2 }] });
-    expect(page).not.toContain('class="bad"');
-  });
-
-  const evil = `<script>"'&`;
-  it.each<{ name: string; report: Report }>([
-    { name: "workers", report: { jobs: [{ ...heldJob, worker: evil }], jobCount: 1 } },
-    { name: "owners of jobs", report: { jobs: [{ ...heldJob, tenant: evil }], jobCount: 1 } },
-    { name: "reasons", report: { quarantined: [{ ...quarantined, reason: evil }], quarantinedCount: 1 } },
-    {
-      name: "ids",
-      report: {
-        quarantined: [{ ...quarantined, block: { ...quarantined.block, block: evil } }],
-        quarantinedCount: 1,
-      },
-    },
-    { name: "tenants", report: { tenants: [{ tenant: evil }], tenantCount: 1 } },
-  ])("escapes $name", ({ report }) => {
-    const page = pageOf(report);
-    expect(page).toContain("&lt;script&gt;&quot;&#39;&amp;");
-    expect(page).not.toContain("<script>");
+    expect(page).not.toContain("no compaction worker");
   });
 });

@@ -1,6 +1,7 @@
+import type { NodeView } from "@hearth/ui";
 import { describe, expect, it } from "@jest/globals";
 
-import { groupView, type NodeResult, type NodeView } from "./group-view.ts";
+import { groupView, type NodeResult } from "./group-view.ts";
 
 const PEERS = ["a/0", "b/0", "c/0"].map((serverId) => ({ serverId, suffrage: "Voter" }));
 

@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
-import { createClient } from "@connectrpc/connect";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
+import { BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
 import {
   CompactionAdminService,
   GetBlocksResponseSchema,
@@ -10,17 +10,18 @@ import {
   ReleaseBlocksResponseSchema,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, inProcessTransport } from "@hearth/rpc";
-import { identifyCaller } from "@hearth/server";
+import { identifyCaller, plainErrorHandler } from "@hearth/server";
+import { noopLogger } from "@hearth/telemetry";
 import { fastify, type FastifyInstance } from "fastify";
 
-import { registerCompactionRoutes } from "./compaction-routes.ts";
+import { compactionRoutes, type CorruptBlock, registerCorruptBlocksRoute } from "./block-routes.ts";
 
 const JSON_TYPE = { accept: "application/json" };
 const FORM_TYPE = { "content-type": "application/x-www-form-urlencoded" };
 
 describe("the routes of the compaction page", () => {
   let released: string[][];
-  let givenUp: string[][];
+  let discarded: string[][];
   /** If set, the fake metastore fails its admin calls with this error. */
   let failure: Error | undefined;
   let quarantined: { block: { block: string } }[];
@@ -34,11 +35,11 @@ describe("the routes of the compaction page", () => {
       },
       releaseBlocks: async ({ blocks, discard }) => {
         if (failure) throw failure;
-        (discard ? givenUp : released).push(blocks);
+        (discard ? discarded : released).push(blocks);
         return create(ReleaseBlocksResponseSchema, { releasedCount: 2 });
       },
     });
-    app = fastify();
+    app = fastify().setErrorHandler(plainErrorHandler(noopLogger));
     app.addHook("onRequest", async ({ raw }) => void identifyCaller(raw, { multitenancyEnabled: false }));
     const index = implement(IndexService, {
       getBlocks: async ({ ids }) =>
@@ -46,16 +47,12 @@ describe("the routes of the compaction page", () => {
           blocks: ids.map((id) => ({ id, stringTable: ["acme"], datasets: [{}] })),
         }),
     });
-    const transport = inProcessTransport([service, index], []);
-    await registerCompactionRoutes(app, {
-      admin: createClient(CompactionAdminService, transport),
-      index: createClient(IndexService, transport),
-    });
+    await compactionRoutes(inProcessTransport([service, index], []))(app);
   });
   afterAll(() => app.close());
   beforeEach(() => {
     released = [];
-    givenUp = [];
+    discarded = [];
     quarantined = [];
     failure = undefined;
   });
@@ -68,14 +65,16 @@ describe("the routes of the compaction page", () => {
     const page = await app.inject("/compaction");
     expect(page.headers["content-type"]).toBe("text/html; charset=utf-8");
     expect(page.headers["content-security-policy"]).toContain("default-src 'none'");
-    expect(page.body).toContain("3 jobs");
     const json = await app.inject({ url: "/compaction", headers: JSON_TYPE });
     expect(json.json()).toEqual({ jobCount: 3 });
   });
 
   it("show whose data a quarantined block holds", async () => {
     quarantined = [{ block: { block: "one" } }];
-    expect((await app.inject("/compaction")).body).toContain("<td>acme: acme</td>");
+    const response = await app.inject({ url: "/compaction?blocks", headers: JSON_TYPE });
+    expect(response.json()).toMatchObject({
+      blocks: [{ block: "one", holds: [{ tenant: "acme", services: ["acme"] }] }],
+    });
   });
 
   it.each([
@@ -90,24 +89,72 @@ describe("the routes of the compaction page", () => {
     expect((await post(form, JSON_TYPE)).json()).toEqual({ releasedCount: 2 });
   });
 
-  it("give up a named block, and release none in the same request", async () => {
-    expect((await post("give-up=one&release=all", JSON_TYPE)).statusCode).toBe(200);
-    expect({ givenUp, released }).toEqual({ givenUp: [["one"]], released: [] });
+  it("discard a named block, and release none in the same request", async () => {
+    expect((await post("discard=one&release=all", JSON_TYPE)).statusCode).toBe(200);
+    expect({ discarded, released }).toEqual({ discarded: [["one"]], released: [] });
   });
 
   it("reject an empty form, since an empty list would release all blocks", async () => {
     const response = await post("", JSON_TYPE);
     expect(response.statusCode).toBe(400);
     expect(response.json()).toMatchObject({
-      message: "no block named: set release to a block id or all, or give-up to a block id",
+      message: "no block named: set release to a block id or all, or discard to a block id",
     });
     expect(released).toEqual([]);
   });
 
   it.each(["GET", "POST"] as const)("report why the metastore failed: %s", async (method) => {
     failure = new UnavailableError("no leader now");
-    const response = method === "GET" ? await app.inject("/compaction") : await post("release=one");
+    const response =
+      method === "GET"
+        ? await app.inject({ url: "/compaction", headers: JSON_TYPE })
+        : await post("release=one");
     expect(response.statusCode).toBe(503);
     expect(response.body).toContain("no leader now");
+  });
+});
+
+it("/corrupt-blocks says whose data a block holds, and where its object is", async () => {
+  const id = "01J2VJQPYDC160REPAD2VN88XN";
+  const corrupt: CorruptBlock = {
+    meta: create(BlockMetaSchema, {
+      id,
+      shard: 3,
+      minTimeMs: 1_767_225_600_000n,
+      maxTimeMs: 1_767_225_660_000n,
+      sizeBytes: 2_048n,
+      stringTable: ["", "acme", "shop", "<till>", "zoo"],
+      datasets: [
+        { tenant: 1, name: 2 },
+        { tenant: 1, name: 3 },
+        { tenant: 4, name: 2 },
+      ],
+    }),
+    isMissing: false,
+    reason: "block: section is corrupt",
+    firstMetMs: 1_767_225_700_000,
+    lastMetMs: 1_767_225_800_000,
+  };
+
+  await using app = fastify();
+  registerCorruptBlocksRoute(app, () => [corrupt]);
+  expect((await app.inject({ url: "/corrupt-blocks", headers: JSON_TYPE })).json()).toEqual({
+    blocks: [
+      {
+        block: id,
+        object: `segments/3/anonymous/${id}/block.bin`,
+        problem: "corrupt",
+        reason: "block: section is corrupt",
+        sizeBytes: 2_048,
+        holds: [
+          { tenant: "acme", services: ["<till>", "shop"] },
+          { tenant: "zoo", services: ["shop"] },
+        ],
+        fromMs: 1_767_225_600_000,
+        untilMs: 1_767_225_660_000,
+        firstMetMs: 1_767_225_700_000,
+        lastMetMs: 1_767_225_800_000,
+      },
+    ],
   });
 });

@@ -1,6 +1,7 @@
+import { ANY_TERM } from "@hearth/ui";
 import { describe, expect, it } from "@jest/globals";
 
-import { ANY_TERM, parseAction } from "./node-action.ts";
+import { parseAction } from "./node-routes.ts";
 
 describe("parseAction", () => {
   it.each(["add", "remove", "promote", "demote"] as const)("accepts %s", (type) => {

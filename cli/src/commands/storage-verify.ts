@@ -47,7 +47,7 @@ export const run = settingsCommand({
 
 async function verify(maintenance: Maintenance, bytesPerSecond: number, terminal: Terminal): Promise<number> {
   const { clock, signal } = maintenance;
-  const index = maintenance.indexPlace === "absent" ? undefined : await maintenance.openIndex();
+  const index = maintenance.indexLocation === "absent" ? undefined : await maintenance.openIndex();
   if (!index) terminal.warn("there is no running server and no index, so missing blocks go unnoticed");
   const progress = terminal.longProgress(clock);
   const problems: BlockProblem[] = [];

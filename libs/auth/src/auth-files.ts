@@ -58,7 +58,7 @@ export class AuthFiles {
     this.#files = files;
     this.#audit = new AuditLog(deps.auditLogger, deps.clock);
     this.#metrics = reloadMetrics(deps.registry);
-    for (const file of ["tokens", "secrets"] as const) if (files[file]) this.#metrics.isGood.set({ file }, 1);
+    for (const file of ["tokens", "secrets"] as const) if (files[file]) this.#metrics.isValid.set({ file }, 1);
     this.secrets = files.secrets;
     // With only a secret, the token is sent but not required. A running cluster can thus hand out
     // the secret first, and turn authentication on afterwards.
@@ -102,6 +102,6 @@ export class AuthFiles {
       if (message !== this.#problems.get(file)) this.#audit.recordReload(FLAGS[file], message);
       this.#problems.set(file, message);
     }
-    this.#metrics.isGood.set({ file }, Number(!this.#problems.has(file)));
+    this.#metrics.isValid.set({ file }, Number(!this.#problems.has(file)));
   }
 }

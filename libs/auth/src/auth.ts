@@ -79,11 +79,11 @@ export class Auth {
     this.audit.recordRejection(caller, { ...event, outcome: reason });
   }
 
-  /** Until `over` aborts, {@link applyChanges} ends the stream if its caller loses the role. */
-  watchStream(stream: OpenStream, over: AbortSignal): void {
-    if (over.aborted) return;
+  /** Until `closed` aborts, {@link applyChanges} ends the stream if its caller loses the role. */
+  watchStream(stream: OpenStream, closed: AbortSignal): void {
+    if (closed.aborted) return;
     this.#streams.add(stream);
-    over.addEventListener("abort", () => this.#streams.delete(stream), { once: true });
+    closed.addEventListener("abort", () => this.#streams.delete(stream), { once: true });
   }
 
   /** Applies revocations and expiries to what is already open. Call this after each reload. */

@@ -13,7 +13,7 @@ export interface Reference {
   /** The reference as it was written. Its default may be a secret, so messages don't show it. */
   readonly text: string;
   /** The reference without its default. */
-  readonly shown: string;
+  readonly withoutDefault: string;
 }
 
 /**
@@ -53,7 +53,7 @@ export function referenceInValue({ kind }: Setting<unknown>, value: unknown): Re
 
 function referenceIn(text: string): Reference | undefined {
   const match = REFERENCE.exec(text);
-  return match ? { text: match[0], shown: match[1] === undefined ? match[0] : `\${${match[1]}}` } : undefined;
+  return match ? { text: match[0], withoutDefault: match[1] === undefined ? match[0] : `\${${match[1]}}` } : undefined;
 }
 
 function withoutComments(text: string): string {

@@ -1,4 +1,4 @@
-import { received } from "./received.ts";
+import { quoteValue } from "./received.ts";
 
 /** A flag as given on the command line. */
 export interface GivenFlag {
@@ -29,7 +29,7 @@ export function parseFlags(
     const argument = argv[index] ?? "";
     const match = /^--?([^-=][^=]*)(?:=(.*))?$/su.exec(argument);
     if (match === null) {
-      problems.push(`unexpected argument: ${received(argument)} (flags begin with a dash)`);
+      problems.push(`unexpected argument: ${quoteValue(argument)} (flags begin with a dash)`);
       continue;
     }
     const [, name = "", value] = match;

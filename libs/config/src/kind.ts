@@ -1,7 +1,7 @@
 import { isAlias, isScalar, isSeq, type Document, type Node } from "yaml";
 import type { ZodType } from "zod";
 import { formatDuration, parseDuration } from "./duration.ts";
-import { received } from "./received.ts";
+import { quoteValue } from "./received.ts";
 
 /**
  * The data type of a setting. It knows how to print a value, and how to parse one from a flag, an
@@ -45,7 +45,7 @@ export class BadValue extends Error {
    * already mentions it.
    */
   constructor(expected: string, value?: unknown) {
-    super(value === undefined ? expected : `${expected}, not ${received(value)}`);
+    super(value === undefined ? expected : `${expected}, not ${quoteValue(value)}`);
   }
 }
 
@@ -334,7 +334,7 @@ function describeIssue(issue: SchemaIssue, value: unknown): string {
   // Append ", not <value>" only to messages such as "must be at least 1". The suffix might not make
   // sense after a custom message.
   const isComplete = code === "invalid_type" || typeof given === "object" || !text.startsWith("must ");
-  return `${place}${text}${isComplete ? "" : `, not ${received(given)}`}`;
+  return `${place}${text}${isComplete ? "" : `, not ${quoteValue(given)}`}`;
 }
 
 function expectedBy({ code, message, origin, minimum, maximum, keys = [] }: SchemaIssue): string {

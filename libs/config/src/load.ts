@@ -225,7 +225,7 @@ class Loader {
     const { value, where, rank } = this.#values.get(entry)!;
     const reference = referenceInValue(entry.setting, value);
     if (reference === undefined) return undefined;
-    const problem = `${where} contains ${reference.shown}, which was not replaced`;
+    const problem = `${where} contains ${reference.withoutDefault}, which was not replaced`;
     if (rank !== RANK.file) {
       // A generated password may contain anything, so there must be a way to give it.
       if (entry.setting.kind.isSecret && value !== reference.text) return undefined;
@@ -336,7 +336,7 @@ function unreplacedHint(file: string, text: string): string | undefined {
   const reference = referenceInFile(text);
   return (
     reference &&
-    `${file} contains ${reference.shown}, which is not replaced; set -config.expand-env if it is an environment variable`
+    `${file} contains ${reference.withoutDefault}, which is not replaced; set -config.expand-env if it is an environment variable`
   );
 }
 

@@ -32,8 +32,8 @@ export function settingsObject<S extends Schemas>(
   for (const entry of buildCatalog(schemas).entries) {
     const { kind, yaml, default: byDefault } = entry.setting;
     const value = mode === "default" ? byDefault : valueOf(values, entry);
-    const isShown = mode !== "diff" || !isDeepStrictEqual(value, byDefault);
-    if (yaml !== undefined && isShown) setPath(root, yaml.split("."), withoutUrlSecrets(kind.toYaml(value)));
+    const isIncluded = mode !== "diff" || !isDeepStrictEqual(value, byDefault);
+    if (yaml !== undefined && isIncluded) setPath(root, yaml.split("."), withoutUrlSecrets(kind.toYaml(value)));
   }
   return root;
 }

@@ -12,7 +12,7 @@ import {
 } from "yaml";
 import type { Catalog, Entry } from "./catalog.ts";
 import { BadValue } from "./kind.ts";
-import { received } from "./received.ts";
+import { quoteValue } from "./received.ts";
 
 /** A setting paired with the value that was read for it. */
 export interface Assignment {
@@ -62,7 +62,7 @@ export class YamlFile {
   asMap(node: unknown, what: string): YAMLMap | undefined {
     const target = this.#resolve(node);
     if (isMap(target)) return target;
-    if (!isNull(target)) this.report(node, `${what} must be a mapping, not ${received(this.#plain(node))}`);
+    if (!isNull(target)) this.report(node, `${what} must be a mapping, not ${quoteValue(this.#plain(node))}`);
     return undefined;
   }
 

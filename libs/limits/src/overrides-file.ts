@@ -52,7 +52,7 @@ export function parseOverrides(
       const assignments = limits ? file.readSettings(limits, catalog, "limits", classify) : [];
       for (const { entry, value: limit, path } of assignments) {
         const reference = referenceInValue(entry.setting, limit);
-        if (reference) file.report(tenant.key, `${path} contains ${reference.shown}`);
+        if (reference) file.report(tenant.key, `${path} contains ${reference.withoutDefault}`);
       }
       nameTenant(file.problems, firstProblem, keyText(tenant.key));
       overrides.set(keyText(tenant.key), toLimits(assignments));

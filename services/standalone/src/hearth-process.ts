@@ -173,11 +173,11 @@ export class HearthProcess implements AsyncDisposable {
           routes: [],
         })
       : undefined;
-    this.#serveCommands({ port: publicServer.port, adminPort: adminServer?.port });
+    this.#enableMaintenance({ port: publicServer.port, adminPort: adminServer?.port });
     this.#health.start(this.#context.services.map(({ service }) => service.typeName));
     for (const component of components) component.onListening?.();
-    // Loading has left much garbage, and a collection cannot make V8 discard optimized code yet.
-    // Like the query backend's warm-up, this pays only for a server that will run for a while.
+    // Collect the garbage from loading now, while there is no optimized code for V8 to discard.
+    // Tests turn this off together with the query backend's warm-up, to start faster.
     if (this.#settings.queryBackend.warmUp) processMemory.collect();
     this.#logger.info("listening", {
       port: publicServer.port,
@@ -245,7 +245,7 @@ export class HearthProcess implements AsyncDisposable {
   }
 
   /** Lets maintenance commands use this run of the server, until it is closed. */
-  #serveCommands({ port, adminPort }: { port: number; adminPort: number | undefined }): void {
+  #enableMaintenance({ port, adminPort }: { port: number; adminPort: number | undefined }): void {
     const context = this.#context;
     const { addresses, adminServer, server, httpTls } = this.#settings;
     const { maintenance } = this.#options;
@@ -279,7 +279,7 @@ export class HearthProcess implements AsyncDisposable {
    * unless the process runs every service and its metastore has no peers.
    */
   get #hasInternalListener(): boolean {
-    return !this.#context.isAlone;
+    return !this.#context.isSingleProcess;
   }
 
   /**
@@ -348,20 +348,20 @@ export class HearthProcess implements AsyncDisposable {
    */
   #publicContent(components: readonly Component[], ui: Routes): ListenerContent {
     const { mode, httpListenPort } = this.#settings.adminServer;
-    const hasMoved = mode === "exclusive";
+    const isAdminExclusive = mode === "exclusive";
     const operator = operatorFunctions(components, accessOnClientPort(this.#settings.adminServer));
     return {
       services: [
         ...components.flatMap((component) => component.publicServices),
-        ...(hasMoved ? movedServices(operator.services, httpListenPort) : []),
+        ...(isAdminExclusive ? movedServices(operator.services, httpListenPort) : []),
         ...clientFeatures({ hasRuler: this.#settings.ruler.enabled }),
       ],
       routes: [
         ui,
         ...components.flatMap((component) => component.routes),
-        this.#operations({ probesOnly: hasMoved }),
+        this.#operations({ probesOnly: isAdminExclusive }),
       ],
-      operator: hasMoved ? undefined : operator,
+      operator: isAdminExclusive ? undefined : operator,
       observer: components.find((component) => component.observer)?.observer,
       callers: this.#settings.process,
     };

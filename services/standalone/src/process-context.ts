@@ -315,7 +315,7 @@ export class ProcessContext {
   }
 
   /** Whether this process is the whole installation, so that no other process calls it. */
-  get isAlone(): boolean {
+  get isSingleProcess(): boolean {
     return this.settings.process.target.includes("all") && !this.metastoreHasPeers;
   }
 

@@ -65,9 +65,8 @@ export type ReadOutcome = { readonly elapsedMs: number } & (
 /** Says whose profiles a block contains. */
 export interface BlockSummary {
   readonly block: string;
-  /** The key of the block's object in the bucket. */
-  readonly object: string;
   readonly sizeBytes: number;
+  /** The tenants that have profiles in the block, and their services. */
   readonly holds: readonly { readonly tenant: string; readonly services: readonly string[] }[];
   /** The time range covered by the block's profiles, in Unix milliseconds. */
   readonly fromMs: number;
@@ -76,6 +75,8 @@ export interface BlockSummary {
 
 /** An entry in the response of `GET /corrupt-blocks`. */
 export interface CorruptBlockReport extends BlockSummary {
+  /** The key of the block's object in the bucket. */
+  readonly object: string;
   readonly problem: "missing" | "corrupt";
   readonly reason: string;
   /** The times of the first and the most recent failure to read the block, in Unix milliseconds. */

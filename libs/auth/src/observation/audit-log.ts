@@ -44,7 +44,7 @@ export class AuditLog {
     this.#clock = clock;
   }
 
-  /** Records a call that needs an audited role. None is ever left out. */
+  /** Records a call that needs an audited role. These lines have no rate limit. */
   record(caller: Caller, event: AuditEvent): void {
     this.#logger.info("request", fieldsOf(caller, event));
   }
@@ -106,12 +106,12 @@ function fieldsOf(
       maskTokens((caller.tenants.length > 0 ? caller.tenants : caller.namedTenants).join("|")),
     ),
     action,
-    ...(target && { target: cutTarget(target) }),
+    ...(target && { target: truncateTarget(target) }),
     outcome,
   };
 }
 
-function cutTarget(target: string): string {
+function truncateTarget(target: string): string {
   const masked = maskTokens(target);
   if (masked.length <= MAX_TARGET_LENGTH) return masked;
   return `${masked.slice(0, MAX_TARGET_LENGTH)}… (cut from ${target.length} characters)`;

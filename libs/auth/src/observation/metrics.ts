@@ -29,7 +29,7 @@ export function authMetrics(registry: MetricRegistry) {
 
 export function reloadMetrics(registry: MetricRegistry) {
   return registry.define({
-    isGood: gauge(
+    isValid: gauge(
       "auth_last_reload_successful",
       "1 if the file was valid when it was last read, otherwise 0.",
       ["file"],

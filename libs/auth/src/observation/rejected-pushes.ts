@@ -36,8 +36,8 @@ export class RejectedPushes {
 
   add({ request }: Caller, { reason, identity }: AuthRejection): void {
     const address = request.remoteAddress ?? "";
-    const forwardedFor = keptPartOf(request.headers["x-forwarded-for"]);
-    const userAgent = keptPartOf(request.headers["user-agent"]);
+    const forwardedFor = truncatedCopy(request.headers["x-forwarded-for"]);
+    const userAgent = truncatedCopy(request.headers["user-agent"]);
     const key = JSON.stringify([reason, identity.name, address, forwardedFor, userAgent]);
     const count = (this.#senders.get(key)?.count ?? 0) + 1;
     this.#senders.delete(key);
@@ -61,6 +61,6 @@ export class RejectedPushes {
 }
 
 /** A slice would keep the whole header in memory, so this copies it. */
-function keptPartOf(header: string | string[] = ""): string {
+function truncatedCopy(header: string | string[] = ""): string {
   return Buffer.from(maskTokens(String(header)).slice(0, MAX_HEADER_LENGTH)).toString();
 }

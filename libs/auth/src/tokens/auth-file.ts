@@ -130,7 +130,7 @@ export function parseAuthFile(fileName: string, text: string): AuthFile {
   if (document.errors.length > 0)
     throw invalid(document.errors.map(({ pos, message }) => ({ offset: pos[0], message })));
   const { data, error } = schema.safeParse(document.toJS());
-  const problems = data ? repetitionsIn(data) : error.issues;
+  const problems = data ? duplicatesIn(data) : error.issues;
   if (data && problems.length === 0) return authFileOf(data);
   throw invalid(
     problems.map((problem) => ({ offset: offsetOf(document, problem.path), message: describe(problem) })),
@@ -165,7 +165,7 @@ function grantOf({ tenants, roles }: Rights): Grant {
   };
 }
 
-function repetitionsIn({ tokens, groups }: z.output<typeof schema>): Problem[] {
+function duplicatesIn({ tokens, groups }: z.output<typeof schema>): Problem[] {
   const seen = new Set<string>();
   const once = (key: string, path: Problem["path"]): Problem[] =>
     seen.size === seen.add(key).size ? [{ path, message: "repeats an earlier one" }] : [];
@@ -179,10 +179,10 @@ function repetitionsIn({ tokens, groups }: z.output<typeof schema>): Problem[] {
 }
 
 function describe(problem: Problem | z.core.$ZodIssue): string {
-  const place = z.core.toDotPath([...problem.path]) || "the file";
+  const yamlPath = z.core.toDotPath([...problem.path]) || "the file";
   return "keys" in problem
-    ? `${place} has the unknown key ${problem.keys[0]}`
-    : `${place} ${problem.message}`;
+    ? `${yamlPath} has the unknown key ${problem.keys[0]}`
+    : `${yamlPath} ${problem.message}`;
 }
 
 /** Returns the position of the value at `path`, or else that of its nearest parent. */

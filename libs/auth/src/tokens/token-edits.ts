@@ -52,12 +52,12 @@ export function withHash(
   file: AuthFileText,
   { name, sha256, expires }: Pick<NewEntry, "name" | "expires"> & { readonly sha256: string },
 ): string {
-  const { entry, place } = findToken(file, name);
+  const { entry, yamlPath } = findToken(file, name);
   const document = parseDocument(file.text);
-  const hashes = document.getIn([...place, "sha256"]);
+  const hashes = document.getIn([...yamlPath, "sha256"]);
   if (isSeq(hashes)) hashes.add(sha256);
-  else document.setIn([...place, "sha256"], document.createNode([...entry.sha256, sha256], FLOW));
-  if (expires !== undefined) document.setIn([...place, "expires"], expires);
+  else document.setIn([...yamlPath, "sha256"], document.createNode([...entry.sha256, sha256], FLOW));
+  if (expires !== undefined) document.setIn([...yamlPath, "expires"], expires);
   return textOf(document, file);
 }
 
@@ -67,10 +67,10 @@ export function withHash(
  * @throws {FailedPreconditionError} if the file is invalid, or no single token or hash matches.
  */
 export function withoutToken(file: AuthFileText, name: string, hashPrefix?: string): string {
-  const { entry, place } = findToken(file, name);
+  const { entry, yamlPath } = findToken(file, name);
   const document = parseDocument(file.text);
   const at = hashPrefix === undefined ? undefined : indexOfHash(entry, hashPrefix);
-  document.deleteIn(at === undefined || entry.sha256.length === 1 ? place : [...place, "sha256", at]);
+  document.deleteIn(at === undefined || entry.sha256.length === 1 ? yamlPath : [...yamlPath, "sha256", at]);
   const tokens = document.get("tokens") as YAMLSeq;
   if (tokens.items.length === 0) tokens.flow = true;
   return textOf(document, file);
@@ -80,11 +80,11 @@ export function withoutToken(file: AuthFileText, name: string, hashPrefix?: stri
 export function findToken(
   { path, text }: AuthFileText,
   name: string,
-): { entry: TokenEntry; place: readonly [string, number] } {
+): { entry: TokenEntry; yamlPath: readonly [string, number] } {
   const { tokens } = parseAuthFile(path, text);
   const at = tokens.findIndex((entry) => entry.name === name);
   const entry = tokens[at];
-  if (entry) return { entry, place: ["tokens", at] };
+  if (entry) return { entry, yamlPath: ["tokens", at] };
   const names = tokens.map((each) => each.name).join(", ") || "none";
   throw new FailedPreconditionError(`${path} has no token called ${maskTokens(name)}; it has: ${names}`);
 }

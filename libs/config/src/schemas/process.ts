@@ -21,7 +21,7 @@ export type Target = (typeof TARGETS)[number];
  * Maps each `-target` name that exists only in Pyroscope to the Hearth service that replaces it, or
  * to undefined if the name starts nothing.
  */
-const SUCCESSORS = {
+const REPLACEMENTS = {
   ingester: "segment-writer",
   compactor: "compaction-worker",
   querier: "query-backend",
@@ -32,14 +32,14 @@ const SUCCESSORS = {
   "ad-hoc-profiles": undefined,
   "overrides-exporter": undefined,
 } as const satisfies Record<string, Target | undefined>;
-type PyroscopeTarget = keyof typeof SUCCESSORS;
+type PyroscopeTarget = keyof typeof REPLACEMENTS;
 
 /**
  * Returns the services to run for the given `-target` names, translating Pyroscope's names to their
  * Hearth equivalents.
  */
 export function targetsOf(names: readonly (Target | PyroscopeTarget)[]): Target[] {
-  return names.flatMap((name) => (isPyroscopeTarget(name) ? (SUCCESSORS[name] ?? []) : name));
+  return names.flatMap((name) => (isPyroscopeTarget(name) ? (REPLACEMENTS[name] ?? []) : name));
 }
 
 /**
@@ -48,9 +48,9 @@ export function targetsOf(names: readonly (Target | PyroscopeTarget)[]): Target[
  */
 export function targetWarnings(names: readonly (Target | PyroscopeTarget)[]): string[] {
   return names.filter(isPyroscopeTarget).map((name) => {
-    const successor = SUCCESSORS[name];
-    if (successor !== undefined)
-      return `-target=${name} starts the ${successor}, which does this job in Hearth; you can remove it if that runs elsewhere`;
+    const replacement = REPLACEMENTS[name];
+    if (replacement !== undefined)
+      return `-target=${name} starts the ${replacement}, which does this job in Hearth; you can remove it if that runs elsewhere`;
     const reason =
       name === "ad-hoc-profiles"
         ? "every query frontend serves ad hoc files"
@@ -60,7 +60,7 @@ export function targetWarnings(names: readonly (Target | PyroscopeTarget)[]): st
 }
 
 function isPyroscopeTarget(name: string): name is PyroscopeTarget {
-  return Object.hasOwn(SUCCESSORS, name);
+  return Object.hasOwn(REPLACEMENTS, name);
 }
 
 export const processSettings = defineSettings(
@@ -68,7 +68,7 @@ export const processSettings = defineSettings(
   {
     target: setting.list({
       flag: "target",
-      oneOf: [...TARGETS, ...(Object.keys(SUCCESSORS) as PyroscopeTarget[])],
+      oneOf: [...TARGETS, ...(Object.keys(REPLACEMENTS) as PyroscopeTarget[])],
       default: ["all"],
       category: "basic",
       doc: "Components to run in this process, separated by commas.",

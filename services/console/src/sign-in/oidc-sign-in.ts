@@ -10,11 +10,11 @@ import { MAX_COOKIE_VALUE_BYTES, setCookie } from "./cookies.ts";
 import type { Challenge, OidcProvider, OidcUser } from "./oidc-provider.ts";
 import type { OidcSettings } from "./oidc-settings.ts";
 
-const TRIP_COOKIE = "hearth_sign_in";
-const TRIP_MS = 10 * 60_000;
+const PENDING_COOKIE = "hearth_sign_in";
+const PENDING_MS = 10 * 60_000;
 
-/** A visit to the provider. The browser keeps it in a cookie, so any frontend can finish it. */
-export interface Trip extends Challenge {
+/** A sign-in at the provider. The browser keeps it in a cookie, so any frontend can finish it. */
+export interface PendingSignIn extends Challenge {
   readonly returnPath: string;
   readonly expiresUnixMs: number;
 }
@@ -57,39 +57,44 @@ export class OidcSignIn {
   }
 
   /** Returns the provider's address to redirect to. It throws if the provider is unavailable. */
-  async depart(reply: FastifyReply, place: Pick<Trip, "redirectUrl" | "returnPath">): Promise<string> {
+  async begin(
+    reply: FastifyReply,
+    target: Pick<PendingSignIn, "redirectUrl" | "returnPath">,
+  ): Promise<string> {
     const { auth, clock, random } = this.#deps;
-    const { url, challenge } = await (await this.#load()).begin(place.redirectUrl);
+    const { url, challenge } = await (await this.#load()).begin(target.redirectUrl);
     const sealWith = (returnPath: string): string => {
-      const trip: Trip = { ...challenge, returnPath, expiresUnixMs: clock.nowMs() + TRIP_MS };
-      return seal(trip, auth.secrets.current.keysFor("sign-in cookie")[0]!, random).toString("base64url");
+      const pending: PendingSignIn = { ...challenge, returnPath, expiresUnixMs: clock.nowMs() + PENDING_MS };
+      return seal(pending, auth.secrets.current.keysFor("sign-in cookie")[0]!, random).toString("base64url");
     };
-    const sealed = sealWith(place.returnPath);
+    const sealed = sealWith(target.returnPath);
     setCookie(reply, {
-      name: TRIP_COOKIE,
+      name: PENDING_COOKIE,
       // A link that does not fit into a cookie leads to the start page.
       value: sealed.length <= MAX_COOKIE_VALUE_BYTES ? sealed : sealWith(""),
-      lifetimeMs: TRIP_MS,
-      isSecure: place.redirectUrl.startsWith("https:"),
+      lifetimeMs: PENDING_MS,
+      isSecure: target.redirectUrl.startsWith("https:"),
     });
     return url;
   }
 
-  /** Ends and returns the trip that a callback belongs to, if this browser has begun it. */
-  takeTrip(reply: FastifyReply): Trip | undefined {
+  /** Returns the sign-in that a callback belongs to, if this browser began it, and clears it. */
+  takePending(reply: FastifyReply): PendingSignIn | undefined {
     const { auth, clock } = this.#deps;
     const { request } = reply;
-    const sealed = Buffer.from(parseCookie(request.headers.cookie ?? "")[TRIP_COOKIE] ?? "", "base64url");
-    const trip = unseal(sealed, auth.secrets.current.keysFor("sign-in cookie")) as Trip | undefined;
-    if (!trip || trip.expiresUnixMs <= clock.nowMs() || trip.state !== queryOf(request).get("state"))
+    const sealed = Buffer.from(parseCookie(request.headers.cookie ?? "")[PENDING_COOKIE] ?? "", "base64url");
+    const pending = unseal(sealed, auth.secrets.current.keysFor("sign-in cookie")) as
+      | PendingSignIn
+      | undefined;
+    if (!pending || pending.expiresUnixMs <= clock.nowMs() || pending.state !== queryOf(request).get("state"))
       return undefined;
-    setCookie(reply, { name: TRIP_COOKIE, value: "", lifetimeMs: 0 });
-    return trip;
+    setCookie(reply, { name: PENDING_COOKIE, value: "", lifetimeMs: 0 });
+    return pending;
   }
 
   /** Asks the provider who has signed in. It throws if the provider does not confirm anybody. */
-  async userAfter(trip: Trip, request: FastifyRequest): Promise<OidcUser> {
-    return (await this.#load()).finish(queryOf(request), trip);
+  async fetchUser(pending: PendingSignIn, request: FastifyRequest): Promise<OidcUser> {
+    return (await this.#load()).finish(queryOf(request), pending);
   }
 
   #load(): Promise<OidcProvider> {

@@ -8,7 +8,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { formOf, queryOf, sendPage } from "../http/pages.ts";
 import { MAX_COOKIE_VALUE_BYTES, setCookie } from "./cookies.ts";
 import type { OidcUser } from "./oidc-provider.ts";
-import type { OidcSignIn, Trip } from "./oidc-sign-in.ts";
+import type { OidcSignIn, PendingSignIn } from "./oidc-sign-in.ts";
 import { localPath, withReturn } from "./return-path.ts";
 
 const TOKEN_SESSION_MS = 12 * 3_600_000;
@@ -102,7 +102,7 @@ export class SignIn {
     const redirectUrl = this.redirectUrlFor(reply.request);
     if (!this.#deps.oidc || redirectUrl === undefined) return this.showForm(reply.code(404));
     try {
-      return reply.redirect(await this.#deps.oidc.depart(reply, { redirectUrl, returnPath }), 303);
+      return reply.redirect(await this.#deps.oidc.begin(reply, { redirectUrl, returnPath }), 303);
     } catch (error) {
       return this.#fail(reply, "provider_unavailable", { returnPath, target: describe(error) });
     }
@@ -110,12 +110,12 @@ export class SignIn {
 
   async finishOidc(reply: FastifyReply): Promise<FastifyReply> {
     const { oidc } = this.#deps;
-    const trip = oidc?.takeTrip(reply);
-    if (!oidc || !trip) return this.#fail(reply, "invalid_callback", { returnPath: "" });
-    return oidc.userAfter(trip, reply.request).then(
-      (user) => this.#admitUser(reply, user, trip),
+    const pending = oidc?.takePending(reply);
+    if (!oidc || !pending) return this.#fail(reply, "invalid_callback", { returnPath: "" });
+    return oidc.fetchUser(pending, reply.request).then(
+      (user) => this.#admitUser(reply, user, pending),
       (error: unknown) =>
-        this.#fail(reply, "provider_rejected", { returnPath: trip.returnPath, target: describe(error) }),
+        this.#fail(reply, "provider_rejected", { returnPath: pending.returnPath, target: describe(error) }),
     );
   }
 
@@ -128,7 +128,7 @@ export class SignIn {
     return reply.code(204).send();
   }
 
-  #admitUser(reply: FastifyReply, user: OidcUser, { returnPath, redirectUrl }: Trip): FastifyReply {
+  #admitUser(reply: FastifyReply, user: OidcUser, { returnPath, redirectUrl }: PendingSignIn): FastifyReply {
     const { auth, clock } = this.#deps;
     // People can be in thousands of groups, so the cookie keeps only those that have rights.
     const groups = user.groups.filter((name) => auth.file.current.groups.has(name));

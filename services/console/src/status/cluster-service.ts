@@ -4,7 +4,7 @@ import { ClusterService } from "@hearth/proto/hearth/v1";
 import { implement, toConnectError, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import { mergeHistories } from "./metric-history.ts";
-import { listProcesses, type FailedCall, type ComponentName, type Survey } from "./process-list.ts";
+import { listProcesses, type FailedCall, type ComponentName, type ProcessReports } from "./process-list.ts";
 import { mergeRejectedSenders } from "./rejected-senders.ts";
 
 /** A process that can be asked to describe itself. */
@@ -30,28 +30,25 @@ export interface ClusterDeps {
 
 /** A process may need three seconds for its readiness checks. */
 const TIMEOUT_MS = 4000;
-/**
- * The responses of all processes (a survey) are reused for this long, so that the load does not
- * grow with the number of open browser tabs.
- */
-const SHARING_MS = 2000;
+/** Responses are cached, so that the load does not grow with the number of open browser tabs. */
+const CACHE_MS = 2000;
 
 /** Implements `hearth.v1.ClusterService`. Calls to other processes end when `closing` aborts. */
 export function clusterService(deps: ClusterDeps, closing: AbortSignal): ServiceRegistration {
-  const surveyor = new Surveyor(deps.discovery, deps.clock, closing);
+  const poller = new ProcessPoller(deps.discovery, deps.clock, closing);
   return implement(
     ClusterService,
     {
-      listProcesses: async () => listProcesses(await surveyor.survey()),
+      listProcesses: async () => listProcesses(await poller.poll()),
       async getMetricHistory() {
-        const { responses, startMs } = await surveyor.survey();
+        const { responses, startMs } = await poller.poll();
         return mergeHistories(
           responses.flatMap(({ history }) => history ?? []),
           startMs,
         );
       },
       async listRejectedPushes() {
-        const { responses } = await surveyor.survey();
+        const { responses } = await poller.poll();
         const senders = mergeRejectedSenders(responses.flatMap(({ rejectedSenders }) => rejectedSenders));
         return { senders, nowMs: BigInt(Math.floor(deps.clock.nowMs())) };
       },
@@ -61,10 +58,10 @@ export function clusterService(deps: ClusterDeps, closing: AbortSignal): Service
   );
 }
 
-type TimedSurvey = Survey & { readonly startMs: number };
+type TimedReports = ProcessReports & { readonly startMs: number };
 
 /** Asks all known processes to describe themselves. */
-class Surveyor {
+class ProcessPoller {
   readonly #discovery: Discovery;
   readonly #clock: Clock;
   readonly #closing: AbortSignal;
@@ -72,7 +69,7 @@ class Surveyor {
    * The name that each process last reported, under which it is listed if it becomes unreachable.
    */
   readonly #names = new WeakMap<Transport, string>();
-  #latest: Promise<TimedSurvey> | undefined;
+  #latest: Promise<TimedReports> | undefined;
   #expiresMs = 0;
 
   constructor(discovery: Discovery, clock: Clock, closing: AbortSignal) {
@@ -81,17 +78,17 @@ class Surveyor {
     this.#closing = closing;
   }
 
-  survey(): Promise<TimedSurvey> {
+  poll(): Promise<TimedReports> {
     if (this.#latest && this.#clock.monotonicMs() < this.#expiresMs) return this.#latest;
     this.#expiresMs = Infinity;
-    this.#latest = this.#askAll().finally(() => (this.#expiresMs = this.#clock.monotonicMs() + SHARING_MS));
+    this.#latest = this.#describeAll().finally(() => (this.#expiresMs = this.#clock.monotonicMs() + CACHE_MS));
     return this.#latest;
   }
 
-  async #askAll(): Promise<TimedSurvey> {
+  async #describeAll(): Promise<TimedReports> {
     const { processes, unaddressed } = this.#discovery;
     const startMs = this.#clock.nowMs();
-    const results = await Promise.all(processes().map((known) => this.#ask(known)));
+    const results = await Promise.all(processes().map((known) => this.#describe(known)));
     const byId = new Map(
       results.filter((result) => "id" in result).map((response) => [response.id, response]),
     );
@@ -103,7 +100,7 @@ class Surveyor {
     };
   }
 
-  async #ask({ component, address, transport }: KnownProcess): Promise<DescribeResponse | FailedCall> {
+  async #describe({ component, address, transport }: KnownProcess): Promise<DescribeResponse | FailedCall> {
     try {
       const options = { timeoutMs: TIMEOUT_MS, signal: this.#closing };
       const response = await createClient(ProcessService, transport).describe({}, options);

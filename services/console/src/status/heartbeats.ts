@@ -12,10 +12,10 @@ import type { ReadinessScope } from "@hearth/server";
 
 const INTERVAL_MS = 5000;
 /** A process counts as unreachable when its last heartbeat is older than this. */
-export const MAX_SILENCE_MS = 4 * INTERVAL_MS;
+export const UNREACHABLE_AFTER_MS = 4 * INTERVAL_MS;
 /**
- * A silent process is no longer listed after this time, because it may have crashed and been
- * replaced by a process with another name.
+ * A process that sends no heartbeat for this long is no longer listed, because it may have crashed
+ * and been replaced by a process with another name.
  */
 const FORGET_AFTER_MS = 5 * 60_000;
 /**
@@ -27,15 +27,16 @@ const MAX_SENDERS = 1000;
 /**
  * The timeout for the final heartbeat. It is short so that a hung metastore can't delay shutdown.
  */
-const LAST_TIMEOUT_MS = 250;
+const FINAL_TIMEOUT_MS = 250;
 
+/** Another process of the installation, or this one, and a transport for calling it. */
 export interface Member {
   readonly address: string;
   readonly transport: Transport;
 }
 
-/** The last heartbeat of each sender, and whether every sender has had time to send one. */
-export interface Senders {
+/** The last heartbeat of each process, and whether every process has had time to send one. */
+export interface HeartbeatSenders {
   readonly heard: readonly Entry[];
   readonly isComplete: boolean;
 }
@@ -80,10 +81,10 @@ export class HeartbeatTable {
   }
 
   /** Unlike {@link read}, this does not make the senders check their dependencies. */
-  senders(): Senders {
+  senders(): HeartbeatSenders {
     const nowMs = this.#clock.monotonicMs();
     this.#trim(nowMs);
-    return { heard: [...this.#entries.values()], isComplete: nowMs - this.#startedMs > MAX_SILENCE_MS };
+    return { heard: [...this.#entries.values()], isComplete: nowMs - this.#startedMs > UNREACHABLE_AFTER_MS };
   }
 
   #trim(nowMs: number): void {
@@ -121,7 +122,7 @@ export async function sendHeartbeatsUntil(
   } finally {
     const last = { process: await describe("process"), isStopping: true };
     await Promise.allSettled(
-      clients().map((client) => client.heartbeat(last, { timeoutMs: LAST_TIMEOUT_MS })),
+      clients().map((client) => client.heartbeat(last, { timeoutMs: FINAL_TIMEOUT_MS })),
     );
   }
 }

@@ -9,7 +9,7 @@ const mebibytes: Format = (value) => `${Number(value.toFixed(2))} MiB`;
 const size: Format = (bytes) => (bytes < 2 ** 20 ? `${bytes} bytes` : mebibytes(bytes / 2 ** 20));
 
 /** The limits that tenants may see. Relabeling rules and placement are for operators only. */
-const SHOWN = [
+const VISIBLE_LIMITS = [
   ["ingestionRateMb", "Ingestion rate", orUnlimited((value) => `${mebibytes(value)}/s`)],
   ["ingestionBurstSizeMb", "Ingestion burst", mebibytes],
   ["maxProfileSizeBytes", "Profile size", orUnlimited(size)],
@@ -45,7 +45,7 @@ export function limitsService(source: LimitsSource): ServiceRegistration {
 }
 
 function describeLimits(limits: TenantLimits) {
-  return SHOWN.map(([key, title, format]) => ({
+  return VISIBLE_LIMITS.map(([key, title, format]) => ({
     title,
     setting: `-${limitsSettings.fields[key].flag}`,
     value: format(limits[key]),

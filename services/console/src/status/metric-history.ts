@@ -52,7 +52,7 @@ const SELECTORS = {
 };
 
 /** The raw values of the metrics at one moment. Counters are totals since the process started. */
-export type Reading = Readonly<Record<keyof typeof SELECTORS | "monotonicMs", number>>;
+export type MetricSnapshot = Readonly<Record<keyof typeof SELECTORS | "monotonicMs", number>>;
 
 const STEP_MS = 15_000;
 const HISTORY_MS = 3_600_000;
@@ -63,7 +63,7 @@ export class MetricHistory {
   readonly #registry: MetricRegistry;
   readonly #clock: Clock;
   #points: MetricPoint[] = [];
-  #lastMinute: Reading[] = [];
+  #lastMinute: MetricSnapshot[] = [];
 
   constructor(registry: MetricRegistry, clock: Clock) {
     this.#registry = registry;
@@ -88,12 +88,12 @@ export class MetricHistory {
     }
   }
 
-  async measure(): Promise<Reading> {
+  async measure(): Promise<MetricSnapshot> {
     return { ...(await this.#registry.sums(SELECTORS)), monotonicMs: this.#clock.monotonicMs() };
   }
 
-  /** Returns the recorded points, and the current values according to the `latest` reading. */
-  upTo(latest: Reading): GetMetricHistoryResponse {
+  /** Returns the recorded points, and the current values according to the `latest` snapshot. */
+  upTo(latest: MetricSnapshot): GetMetricHistoryResponse {
     const current = pointBetween(
       { before: this.#lastMinute[0] ?? latest, after: latest },
       this.#clock.nowMs(),
@@ -130,7 +130,10 @@ function mergePoints(points: readonly MetricPoint[], timeMs: number): MetricPoin
   return merged;
 }
 
-function pointBetween({ before, after }: Record<"before" | "after", Reading>, timeMs: number): MetricPoint {
+function pointBetween(
+  { before, after }: Record<"before" | "after", MetricSnapshot>,
+  timeMs: number,
+): MetricPoint {
   const point = create(MetricPointSchema, { timeMs: BigInt(timeMs) });
   const seconds = Math.max(1, (after.monotonicMs - before.monotonicMs) / 1000);
   for (const key of keysOf(COUNTERS)) point[key] = (after[key] - before[key]) / seconds;

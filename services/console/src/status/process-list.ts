@@ -7,7 +7,7 @@ import {
   type ListProcessesResponse,
   type Process,
 } from "@hearth/proto/hearth/v1";
-import { MAX_SILENCE_MS } from "./heartbeats.ts";
+import { UNREACHABLE_AFTER_MS } from "./heartbeats.ts";
 
 /** All components, in the order in which a profile passes through them. */
 export const COMPONENTS = [
@@ -30,7 +30,7 @@ export interface FailedCall {
 }
 
 /** The outcome of asking every known process to describe itself. */
-export interface Survey {
+export interface ProcessReports {
   /** One response per process. */
   readonly responses: readonly DescribeResponse[];
   readonly failures: readonly FailedCall[];
@@ -38,7 +38,7 @@ export interface Survey {
   readonly unaddressed: readonly ComponentName[];
 }
 
-export function listProcesses({ responses, failures, unaddressed }: Survey): ListProcessesResponse {
+export function listProcesses({ responses, failures, unaddressed }: ProcessReports): ListProcessesResponse {
   const responding = responses.flatMap(({ process }) => process ?? []);
   const others = [
     ...fromHeartbeats(responses.flatMap(({ heartbeats }) => heartbeats)),
@@ -54,7 +54,7 @@ export function listProcesses({ responses, failures, unaddressed }: Survey): Lis
     notes.push(
       "Compaction workers and other query frontends are listed only while a metastore node responds.",
     );
-  const hasAllHeartbeats = metastores.some(({ uptimeMs }) => uptimeMs > MAX_SILENCE_MS);
+  const hasAllHeartbeats = metastores.some(({ uptimeMs }) => uptimeMs > UNREACHABLE_AFTER_MS);
   const unknown = new Set([...unaddressed, ...(hasAllHeartbeats ? [] : ["compaction-worker"])]);
   const missingComponents = REQUIRED_COMPONENTS.filter(
     (component) =>
@@ -72,7 +72,7 @@ function fromHeartbeats(heartbeats: readonly LastHeartbeat[]): Process[] {
   const newest = new Map(oldestFirst.map((heartbeat) => [heartbeat.process?.name, heartbeat]));
   return [...newest.values()].flatMap(({ process, ageMs, isStopping }) => {
     if (!process || isStopping) return [];
-    return ageMs <= MAX_SILENCE_MS
+    return ageMs <= UNREACHABLE_AFTER_MS
       ? process
       : unreachable(process, `no heartbeat for ${Math.round(ageMs / 1000)} s`);
   });

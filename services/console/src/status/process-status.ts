@@ -9,8 +9,8 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { type Clock, type Random, TaskGroup } from "@hearth/runtime";
 import type { Readiness, ReadinessScope } from "@hearth/server";
 import { gauge, type Logger, type MetricRegistry } from "@hearth/telemetry";
-import { HeartbeatTable, sendHeartbeatsUntil, type Member, type Senders } from "./heartbeats.ts";
-import { MetricHistory, type Reading } from "./metric-history.ts";
+import { HeartbeatTable, sendHeartbeatsUntil, type Member, type HeartbeatSenders } from "./heartbeats.ts";
+import { MetricHistory, type MetricSnapshot } from "./metric-history.ts";
 import { COMPONENTS, type ComponentName } from "./process-list.ts";
 
 const MAX_HEARTBEAT_BYTES = 8192;
@@ -22,7 +22,7 @@ export interface ProcessStatusDeps {
   /** Lists the senders whose pushes this process has rejected because of their credentials. */
   readonly rejectedSenders: () => readonly RejectedSender[];
   /** Whether this process is the whole installation. */
-  readonly isAlone: boolean;
+  readonly isSingleProcess: boolean;
   /** Connects to all metastore nodes. It is called only if this process sends heartbeats. */
   readonly openMetastores: () => Promise<() => readonly Member[]>;
   /** Connects to the remote query backends, if any, to ask which block format they read. */
@@ -62,9 +62,9 @@ export class ProcessStatus implements AsyncDisposable {
   get service(): ServiceRegistration {
     const registration = implement(ProcessService, {
       describe: async () => {
-        const reading = await this.#history.measure();
-        const history = this.#history.upTo(reading);
-        const process = await this.#describe("all", reading);
+        const snapshot = await this.#history.measure();
+        const history = this.#history.upTo(snapshot);
+        const process = await this.#describe("all", snapshot);
         const rejectedSenders = this.#deps.rejectedSenders().map(({ count, lastUnixMs, ...sender }) => ({
           ...sender,
           count: BigInt(count),
@@ -78,9 +78,9 @@ export class ProcessStatus implements AsyncDisposable {
     return { ...registration, readMaxBytes: MAX_HEARTBEAT_BYTES };
   }
 
-  /** Returns the processes that send heartbeats to this one, or undefined if it is alone. */
-  senders(): Senders | undefined {
-    return this.#deps.isAlone ? undefined : this.#heartbeats.senders();
+  /** Returns the processes that send heartbeats to this one, or undefined if there are no others. */
+  senders(): HeartbeatSenders | undefined {
+    return this.#deps.isSingleProcess ? undefined : this.#heartbeats.senders();
   }
 
   /**
@@ -88,10 +88,10 @@ export class ProcessStatus implements AsyncDisposable {
    * starts sending heartbeats, because no address setting lets other processes discover it.
    */
   async start(httpPort: number): Promise<void> {
-    const { clock, runs, isAlone, openMetastores, openBackends } = this.#deps;
+    const { clock, runs, isSingleProcess, openMetastores, openBackends } = this.#deps;
     this.#name = `${hostname()}:${httpPort}`;
     this.#tasks.spawn("metric history", (stop) => this.#history.recordUntil(stop));
-    if (isAlone || !(runs("compaction-worker") || runs("query-frontend"))) return;
+    if (isSingleProcess || !(runs("compaction-worker") || runs("query-frontend"))) return;
     const metastores = await openMetastores();
     const backends = await openBackends();
     const blockFormat = async (stop: AbortSignal) => backends?.ask(stop) ?? BLOCK_FORMATS.newest;
@@ -105,7 +105,7 @@ export class ProcessStatus implements AsyncDisposable {
     return this.#tasks.stop();
   }
 
-  async #describe(scope: ReadinessScope, reading: Reading): Promise<Process> {
+  async #describe(scope: ReadinessScope, snapshot: MetricSnapshot): Promise<Process> {
     const failed = (await this.#deps.readiness.evaluate(scope)).find(({ ready }) => !ready);
     return create(ProcessSchema, {
       name: this.#name,
@@ -115,8 +115,8 @@ export class ProcessStatus implements AsyncDisposable {
       version: thisBuild.version,
       uptimeMs: BigInt(Math.round(process.uptime() * 1000)),
       memoryBytes: BigInt(process.memoryUsage.rss()),
-      isMetastoreLeader: reading.leader > 0,
-      corruptBlockCount: reading.corruptBlocks,
+      isMetastoreLeader: snapshot.leader > 0,
+      corruptBlockCount: snapshot.corruptBlocks,
       timeMs: BigInt(Math.floor(this.#deps.clock.nowMs())),
     });
   }

@@ -16,7 +16,7 @@ export interface ScrapeDeps {
 const TIMEOUT_MS = 3000;
 const MAX_LISTED = 500;
 
-const SILENT_SCRAPER = {
+const UNREACHABLE_SCRAPER = {
   reason: "unreachable",
   message: "a scraper does not respond, so targets may be missing from this list",
   remedy: "check that the scrapers are running, and that -scraper.address names them",
@@ -44,7 +44,7 @@ export function scrapeService({ scrapers, clock }: ScrapeDeps): ServiceRegistrat
         const { problems, ...merged } = mergeLists(lists);
         return {
           ...merged,
-          problems: isIncomplete ? [SILENT_SCRAPER, ...problems] : problems,
+          problems: isIncomplete ? [UNREACHABLE_SCRAPER, ...problems] : problems,
           nowMs: BigInt(Math.floor(clock.nowMs())),
         };
       },

@@ -3,7 +3,7 @@ import { BundleLoader } from "@hearth/ui";
 import type { FastifyInstance } from "fastify";
 
 import { sendPage } from "../http/pages.ts";
-import { explainRejectedVisits } from "../sign-in/rejected-visits.ts";
+import { handleBrowserRejections } from "../sign-in/browser-rejections.ts";
 import { SignIn, type SignInDeps } from "../sign-in/sign-in.ts";
 import { registerSignInRoutes } from "../sign-in/sign-in-routes.ts";
 import { registerUiRoutes, registerUiSupport, type UiOptions } from "./ui-routes.ts";
@@ -29,7 +29,7 @@ export function uiRoutes({
   const loader = new BundleLoader();
   const registerShared = async (app: FastifyInstance, port: "public" | "admin"): Promise<UiOptions> => {
     const options = { ...deps, loader, signIn: deps.signIn && new SignIn(deps.signIn, port) };
-    if (options.signIn) explainRejectedVisits(app);
+    if (options.signIn) handleBrowserRejections(app);
     registerUiSupport(app, options);
     await registerSignInRoutes(app, options);
     return options;

@@ -19,7 +19,7 @@ import { VIEW_PATHS, viewAt } from "@hearth/reports/text/address";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { sendHtml } from "../http/pages.ts";
-import { mustSignIn, redirectToSignIn } from "../sign-in/rejected-visits.ts";
+import { mustSignIn, redirectToSignIn } from "../sign-in/browser-rejections.ts";
 import { sessionOf, type SessionOptions } from "../sign-in/sign-in-routes.ts";
 
 export interface UiOptions extends SessionOptions {

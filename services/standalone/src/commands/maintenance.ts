@@ -33,7 +33,7 @@ export interface Maintenance {
   readonly clock: Clock;
   readonly random: Random;
   /** Says where the index is. It is `absent` if no metastore runs, and its directory is empty. */
-  readonly indexPlace: "remote" | "local" | "absent";
+  readonly indexLocation: "remote" | "local" | "absent";
   /** Connects to the metastore, which may mean starting one in this process. */
   readonly openIndex: () => Promise<Client<typeof IndexService>>;
   /** Aborts if the command is stopped, or its own metastore fails. */
@@ -60,7 +60,7 @@ export async function maintain<T>(
   await context.openAuth();
   if (settings.storage.backend === "filesystem") await expectBucket(bucketLocation(settings.storage));
   const isRemote = address !== "" || server !== undefined;
-  const indexPlace = isRemote
+  const indexLocation = isRemote
     ? "remote"
     : (await expectReadableFiles(settings.metastore.raftDir))
       ? "local"
@@ -75,7 +75,7 @@ export async function maintain<T>(
   const objectStore = await context.openObjectStore();
   const openIndex = async () => createClient(IndexService, await connect());
   const signal = AbortSignal.any([stop, failed.signal]);
-  return await work({ objectStore, clock, random, indexPlace, openIndex, signal });
+  return await work({ objectStore, clock, random, indexLocation, openIndex, signal });
 }
 
 /**

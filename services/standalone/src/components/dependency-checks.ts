@@ -29,8 +29,8 @@ async function storageChecks(context: ProcessContext): Promise<ReadinessCheck[]>
  */
 async function metastoreChecks(context: ProcessContext): Promise<ReadinessCheck[]> {
   const callers = ["segment-writer", "compaction-worker", "query-frontend", "monitor"] as const;
-  const isAlone = context.runs("metastore") && !context.metastoreHasPeers;
-  if (isAlone || !callers.some((component) => context.runs(component))) return [];
+  const isOnlyNode = context.runs("metastore") && !context.metastoreHasPeers;
+  if (isOnlyNode || !callers.some((component) => context.runs(component))) return [];
   const { addresses, metastore } = context.settings;
   const transport = await context.transportTo("metastore", addresses.metastore);
   return [metastoreCheck(transport, context.runs("metastore") ? metastore.serverId : addresses.metastore)];

@@ -38,8 +38,9 @@ export async function discoverDistributors(context: ProcessContext): Promise<() 
   const address = context.settings.addresses.distributor;
   const own = context.runs("distributor") ? [{ address: "in process", transport: context.inProcess() }] : [];
   if (address === "") {
-    const isAlone = context.runs("distributor") && context.runs("metastore") && !context.metastoreHasPeers;
-    return () => ({ members: own, problem: isAlone ? undefined : NO_ADDRESS });
+    const isOnlyDistributor =
+      context.runs("distributor") && context.runs("metastore") && !context.metastoreHasPeers;
+    return () => ({ members: own, problem: isOnlyDistributor ? undefined : NO_ADDRESS });
   }
   const pool = await context.openPool(address);
   return () => ({

@@ -45,7 +45,7 @@ async function startIndexer(context: ProcessContext, limits: LimitsSource): Prom
     objectStore: await context.openObjectStore(),
     build: thread.build,
     maxFileBytes: (tenant) => limits.limitsFor(tenant).symbolizerMaxSymbolSizeBytes,
-    isAlone: context.isAlone,
+    isAlone: context.isSingleProcess,
     logger: context.logger.child("symbolizer"),
   });
   context.resources.use(indexer).start();

@@ -68,7 +68,7 @@ export function processStatus(
     readiness,
     rejectedSenders: () => context.auth?.rejectedPushes.list() ?? [],
     runs: (component) => runsComponent(context, component),
-    isAlone: context.isAlone,
+    isSingleProcess: context.isSingleProcess,
     openMetastores: () => discoverMetastores(context),
     openBackends: async () =>
       callsBackends ? new BackendFormats(await discoverBackends(context)) : undefined,
@@ -86,7 +86,7 @@ export async function processUi(
     signIn: await openSignIn(oidc, {
       ...context.shared,
       auth: context.auth,
-      lacksSharedSecret: !context.isAlone && auth.secretFile === "",
+      lacksSharedSecret: !context.isSingleProcess && auth.secretFile === "",
       logger: context.logger,
     }),
     limits,

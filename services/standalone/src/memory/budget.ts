@@ -18,9 +18,9 @@ export interface Budget extends ContainerLimits {
   readonly threads: ReadonlyMap<string, number>;
   readonly threadHeap: ThreadHeap;
   /**
-   * These add up to the limit. `work` is what is left for worker threads' tasks and the query cache
-   * while all buffers are full. The memory pool lends them whatever the other portions leave
-   * unused.
+   * How the limit is divided, in bytes: a safety margin, the code and idle heaps, the buffers when
+   * they are full, and `work`, the rest, for worker threads' tasks and the query cache. At run
+   * time, tasks and the cache may also use what the others leave free.
    */
   readonly portions: Readonly<Record<"margin" | "code" | "buffers" | "work", number>>;
   readonly work: Omit<MemoryPoolSettings, "limitBytes">;
@@ -92,7 +92,7 @@ const BUFFERS: readonly BufferShare[] = [
 ];
 
 /** Limits on a single request, response or file, which must fit several times into the rest. */
-const SINGLE_ITEMS: readonly { flag: string; service: Target; fraction: number; unitBytes: number }[] = [
+const SIZE_LIMITS: readonly { flag: string; service: Target; fraction: number; unitBytes: number }[] = [
   { flag: "distributor.ingestion-body-limit-mb", service: "distributor", fraction: 1 / 4, unitBytes: MIB },
   { flag: "validation.max-recording-size-bytes", service: "distributor", fraction: 1 / 4, unitBytes: 1 },
   { flag: "query-frontend.max-response-size", service: "query-frontend", fraction: 1 / 8, unitBytes: 1 },
@@ -154,21 +154,21 @@ export function planBudget(
     void sizes.set(flag, givenFlags.has(flag) || derived === Infinity ? settings.get(flag) : derived);
   const margin = limits.memoryBytes * (1 - THRESHOLDS.reserve);
   const code = IDLE_SHARE * (BASE_BYTES + threadCount * THREAD_BYTES);
-  const dividedBytes = limits.memoryBytes * THRESHOLDS.reserve - code;
+  const distributableBytes = limits.memoryBytes * THRESHOLDS.reserve - code;
   const buffers = BUFFERS.filter(({ services }) => services.some(runs));
   const connectionsFlag = "server.max-connection-memory";
   const connectionBytes = Math.min(wholeMib(dataBytes * CONNECTIONS_FRACTION), settings.get(connectionsFlag));
   choose(connectionsFlag, connectionBytes);
-  const unitBytes =
-    Math.max(MIN_DATA_BYTES, dividedBytes - connectionBytes) /
+  const bytesPerWeight =
+    Math.max(MIN_DATA_BYTES, distributableBytes - connectionBytes) /
     buffers.reduce((sum, { weight }) => sum + weight, WORK_WEIGHT);
   for (const { flag, weight, minBytes } of buffers)
     choose(
       flag,
-      Math.min(Math.max(wholeMib(unitBytes * weight), minBytes?.(given) ?? 0), settings.get(flag)),
+      Math.min(Math.max(wholeMib(bytesPerWeight * weight), minBytes?.(given) ?? 0), settings.get(flag)),
     );
   const bufferBytes = [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
-  const portions = { margin, code, buffers: bufferBytes, work: dividedBytes - bufferBytes };
+  const portions = { margin, code, buffers: bufferBytes, work: distributableBytes - bufferBytes };
   const isDerived = ![...givenFlags].some(
     (flag) => sizes.has(flag) || threads.has(flag) || flag === "segment-writer.max-segment-bytes",
   );
@@ -178,9 +178,9 @@ export function planBudget(
   );
   const cacheFraction = CACHE_FRACTION[runs("compaction-worker") ? "besideCompaction" : "alone"];
   if (runs("query-backend"))
-    choose("query-backend.cache-size", wholeMib(unitBytes * WORK_WEIGHT * cacheFraction));
-  for (const { flag, service, fraction, unitBytes: unit } of SINGLE_ITEMS)
-    if (runs(service)) choose(flag, Math.min(wholeMib(dataBytes * fraction) / unit, settings.get(flag)));
+    choose("query-backend.cache-size", wholeMib(bytesPerWeight * WORK_WEIGHT * cacheFraction));
+  for (const { flag, service, fraction, unitBytes } of SIZE_LIMITS)
+    if (runs(service)) choose(flag, Math.min(wholeMib(dataBytes * fraction) / unitBytes, settings.get(flag)));
 
   if (runs("query-backend")) {
     const bytes = wholeMib((dataBytes * WORKING_FRACTION) / threads.get("query-backend.worker-threads")!);
@@ -211,7 +211,7 @@ export function planBudget(
     ({ service }) => runs(service) && Number.isFinite(limits.memoryBytes),
   );
   const work = {
-    maxTaskBytes: wholeMib(Math.max(MIN_DATA_BYTES, dividedBytes)),
+    maxTaskBytes: wholeMib(Math.max(MIN_DATA_BYTES, distributableBytes)),
     shares: new Map(
       workClasses.map(({ workClass, fraction }) => [workClass, wholeMib(limits.memoryBytes * fraction)]),
     ),

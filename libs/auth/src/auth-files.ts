@@ -1,4 +1,4 @@
-import { ReloadingFile } from "@hearth/config";
+import { defineSettings, ReloadingFile, setting, type SettingsOf } from "@hearth/config";
 import type { Clock, Random } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 
@@ -7,9 +7,31 @@ import { AuditLog } from "./observation/audit-log.ts";
 import { reloadMetrics } from "./observation/metrics.ts";
 import { InternalToken } from "./secrets/internal-token.ts";
 import { Secrets } from "./secrets/secrets.ts";
-import type { AuthSettings } from "./settings.ts";
 import { type AuthFile, parseAuthFile } from "./tokens/auth-file.ts";
 import { newToken } from "./tokens/token.ts";
+
+export type AuthSettings = SettingsOf<typeof authSettings>;
+
+export const authSettings = defineSettings("Authentication", {
+  file: setting.string({
+    flag: "auth.file",
+    default: "",
+    category: "basic",
+    doc: "YAML file with tokens and their roles, as the command `token new` writes it. Setting it turns authentication on.",
+  }),
+  secretFile: setting.string({
+    flag: "auth.secret-file",
+    default: "",
+    category: "basic",
+    doc: "File with one random secret per line, shared by all processes. It protects browser sessions and calls between processes. The first secret is used, and all are accepted.",
+  }),
+  reloadPeriodMs: setting.durationMs({
+    flag: "auth.reload-period",
+    default: "10s",
+    min: "10ms",
+    doc: "How often to reread -auth.file and -auth.secret-file.",
+  }),
+});
 
 export interface AuthFilesDeps {
   readonly clock: Clock;

@@ -8,7 +8,7 @@ import { Authenticator, type AuthenticatorDeps } from "./authenticator.ts";
 import type { AuditEvent, AuditLog } from "./observation/audit-log.ts";
 import { type AuthMetrics, authMetrics } from "./observation/metrics.ts";
 import { RejectedPushes } from "./observation/rejected-pushes.ts";
-import type { Session } from "./sessions/session.ts";
+import type { Session } from "./secrets/session.ts";
 import { shortHash } from "./tokens/token.ts";
 
 export interface AuthDeps extends AuthenticatorDeps {

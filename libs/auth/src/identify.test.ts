@@ -3,7 +3,7 @@ import { seededRandom } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 
 import { encodeSession, hashToken, Secrets, type Session, SESSION_COOKIE } from "./index.ts";
-import { decodeSession } from "./sessions/session.ts";
+import { decodeSession } from "./secrets/session.ts";
 import { testAuth, type TestAuthFile, testToken } from "../test/support/index.ts";
 
 const FILE: TestAuthFile = {

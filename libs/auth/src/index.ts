@@ -1,12 +1,10 @@
 export { Auth } from "./auth.ts";
-export { AuthFiles } from "./auth-files.ts";
+export { AuthFiles, authSettings } from "./auth-files.ts";
 export { AuditLog, isAudited } from "./observation/audit-log.ts";
 export type { RejectedSender } from "./observation/rejected-pushes.ts";
 export { InternalToken } from "./secrets/internal-token.ts";
-export { seal, unseal } from "./secrets/seal.ts";
-export { Secrets } from "./secrets/secrets.ts";
-export { encodeSession, type Session, SESSION_COOKIE } from "./sessions/session.ts";
-export { authSettings } from "./settings.ts";
+export { seal, Secrets, unseal } from "./secrets/secrets.ts";
+export { encodeSession, type Session, SESSION_COOKIE } from "./secrets/session.ts";
 export { entryProblems, parseAuthFile, type TokenEntry } from "./tokens/auth-file.ts";
 export { hashToken, newToken, shortHash } from "./tokens/token.ts";
 export { findToken, withEntry, withHash, withoutToken } from "./tokens/token-edits.ts";

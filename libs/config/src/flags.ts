@@ -1,4 +1,4 @@
-import { quoteValue } from "./received.ts";
+import { quoteValue } from "./kind.ts";
 
 /** A flag as given on the command line. */
 export interface GivenFlag {

@@ -1,4 +1,5 @@
 import type { Catalog } from "./catalog.ts";
+import { TARGETS } from "./schemas/process.ts";
 
 /**
  * Describes the flags for `-help` (basic ones only) or `-help-all` (all of them), sorted by name.
@@ -29,4 +30,9 @@ export function helpText(catalog: Catalog, which: "basic" | "all"): string {
       ? "\n\nUse -help-all to see all flags. Each can also be set as an environment variable (HEARTH_…) or in -config.file."
       : "";
   return `Flags of the server:\n${sorted.map(({ text }) => text).join("\n")}${more}\n`;
+}
+
+/** Returns the output of `-modules`, which lists the valid values for `-target`, one per line. */
+export function modulesText(): string {
+  return `${TARGETS.map((target) => (target === "all" ? target : `${target} *`)).join("\n")}\n\nComponents marked with * are included in the target all.\n`;
 }

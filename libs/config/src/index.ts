@@ -1,13 +1,12 @@
 export { buildCatalog, type AllSettings, type Schemas } from "./catalog.ts";
 export { commandForThisServer, commandLine, programName, shellWord } from "./command-line.ts";
 export { classifyYamlPath } from "./compat-flags.ts";
-export { referenceInFile, referenceInValue } from "./expand-variables.ts";
-export { fileProblem } from "./file-problem.ts";
+export { referenceInFile, referenceInValue } from "./environment.ts";
+export { fileProblem, type FileSource, ReloadingFile } from "./files.ts";
 export { formatDuration, parseDuration } from "./duration.ts";
 export { loadSettings, SettingsError, sourceSettings, type LoadInput, type LoadOutcome } from "./load.ts";
-export { modulesText } from "./modules.ts";
+export { modulesText } from "./help.ts";
 export { settingsReference } from "./reference.ts";
-export { type FileSource, ReloadingFile } from "./reloading-file.ts";
 export { changedSettings, renderSettings } from "./render.ts";
 export {
   defaultsOf,
@@ -19,11 +18,10 @@ export {
   type SettingsOf,
   type Values,
 } from "./setting.ts";
-export { type AdminServerSettings } from "./schemas/admin-server.ts";
+export { type AdminServerSettings } from "./schemas/server.ts";
 export { httpClientFields, httpClientOptions, httpClientProblems } from "./schemas/http-client.ts";
-export { loggingSettings } from "./schemas/logging.ts";
+export { loggingSettings, sharedSchemas } from "./schemas/shared-schemas.ts";
 export { targetsOf, targetWarnings, type Target } from "./schemas/process.ts";
-export { sharedSchemas } from "./schemas/shared-schemas.ts";
 export { type StorageSettings } from "./schemas/storage.ts";
 export { type AzureSettings } from "./schemas/storage-azure.ts";
 export { type GcsSettings } from "./schemas/storage-gcs.ts";

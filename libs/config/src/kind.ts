@@ -1,7 +1,6 @@
 import { isAlias, isScalar, isSeq, type Document, type Node } from "yaml";
 import type { ZodType } from "zod";
 import { formatDuration, parseDuration } from "./duration.ts";
-import { quoteValue } from "./received.ts";
 
 /**
  * The data type of a setting. It knows how to print a value, and how to parse one from a flag, an
@@ -353,5 +352,34 @@ function expectedBy({ code, message, origin, minimum, maximum, keys = [] }: Sche
       return `unknown key ${keys.join(", ")}`;
     default:
       return message;
+  }
+}
+
+/**
+ * The maximum number of characters that an error message quotes from a value. The start of a value
+ * is usually enough to spot the problem, and the limit keeps entire files out of the log.
+ */
+const MAX_QUOTED_LENGTH = 60;
+
+/**
+ * Formats a value for an error message. The result fits on one line, with strings quoted and long
+ * values truncated.
+ */
+export function quoteValue(value: unknown): string {
+  const text = typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));
+  if (text.length <= MAX_QUOTED_LENGTH) return typeof value === "string" ? JSON.stringify(text) : text;
+  return `${JSON.stringify(text.slice(0, MAX_QUOTED_LENGTH))}… (${text.length} characters)`;
+}
+
+/**
+ * Returns whether `text` is a valid JSON object. Parse errors are deliberately discarded, because
+ * their messages may quote a secret from the input.
+ */
+export function isJsonObject(text: string): boolean {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" && value !== null && !Array.isArray(value);
+  } catch {
+    return false;
   }
 }

@@ -3,12 +3,11 @@ import { closest, InvalidArgumentError } from "@hearth/errors";
 import { isClientVariable } from "./command-line.ts";
 import { buildCatalog, type AllSettings, type Catalog, type Entry, type Schemas } from "./catalog.ts";
 import { isOff, classifyFlag, classifyYamlPath, type CompatVerdict } from "./compat-flags.ts";
-import { expandVariables, referenceInFile, referenceInValue, unsetVariables } from "./expand-variables.ts";
-import { fileProblem } from "./file-problem.ts";
+import { expandVariables, isServiceLink, referenceInFile, referenceInValue, unsetVariables } from "./environment.ts";
+import { fileProblem } from "./files.ts";
 import { parseFlags, type FlagShape, type GivenFlag } from "./flags.ts";
 import { helpText } from "./help.ts";
 import { BadValue } from "./kind.ts";
-import { isServiceLink } from "./service-link.ts";
 import { defineSettings, environmentName, setting } from "./setting.ts";
 import { YamlFile, type UnknownKey } from "./yaml-settings.ts";
 

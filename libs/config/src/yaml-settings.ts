@@ -11,8 +11,7 @@ import {
   type YAMLMap,
 } from "yaml";
 import type { Catalog, Entry } from "./catalog.ts";
-import { BadValue } from "./kind.ts";
-import { quoteValue } from "./received.ts";
+import { BadValue, quoteValue } from "./kind.ts";
 
 /** A setting paired with the value that was read for it. */
 export interface Assignment {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "@jest/globals";
-import { readGitHead } from "../src/git-head.ts";
+import { readGitHead } from "../src/this-build.ts";
 
 describe("readGitHead", () => {
   const parent = mkdtempSync(join(tmpdir(), "hearth-git-"));

@@ -2,9 +2,8 @@
 import { FailedPreconditionError } from "@hearth/errors";
 import { defaultLimits, serverTls, type ListenerSettings, type ListenPlace } from "@hearth/server";
 import type { Logger } from "@hearth/telemetry";
-import { maxCallMs } from "./call-limit.ts";
+import { type HearthSettings, maxCallMs } from "./settings.ts";
 import type { ProcessContext } from "./process-context.ts";
-import type { HearthSettings } from "./settings.ts";
 
 export interface Listener extends ListenerSettings, Pick<ListenPlace, "addressFlag" | "portFlag"> {
   readonly isInternal: boolean;

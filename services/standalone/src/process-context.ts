@@ -47,9 +47,8 @@ import { createLogger, MetricRegistry, type RootLogger } from "@hearth/telemetry
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
 import { DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import { type MemoryPool, Threads } from "@hearth/worker-pool";
-import { maxCallMs } from "./call-limit.ts";
+import { type HearthSettings, maxCallMs } from "./settings.ts";
 import { mutualTlsSettings } from "./mutual-tls-settings.ts";
-import type { HearthSettings } from "./settings.ts";
 
 const THREAD_IDLE_MS = 30_000;
 

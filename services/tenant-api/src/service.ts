@@ -10,8 +10,7 @@ import { type MemoryNeed, type PoolTask, type Threads, WorkerPool } from "@heart
 import type { AdHocDeps, AdHocPool } from "./ad-hoc/ad-hoc-service.ts";
 import type * as tasks from "./ad-hoc/ad-hoc-worker.ts";
 import type { VcsSettings } from "./config.ts";
-import type { DeletionClient } from "./deletions/deletion-client.ts";
-import { profileDeletionService } from "./deletions/profile-deletion-service.ts";
+import { type DeletionClient, profileDeletionService } from "./deletions/profile-deletion-service.ts";
 import type { RecordingRulesDeps } from "./settings/recording-rules-service.ts";
 
 /**

@@ -65,7 +65,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
     "profile-counters.ts",
     "thread-loads.ts",
     "time-slices.ts",
-    "upload-rate.ts",
+    "ad-hoc-service.ts",
   ],
   none: [
     "/capabilities.v1.FeatureFlagsService",

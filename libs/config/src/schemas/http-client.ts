@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { FailedPreconditionError } from "@hearth/errors";
 
-import { fileProblem } from "../file-problem.ts";
+import { fileProblem } from "../files.ts";
 import { setting, type Values } from "../setting.ts";
 
 type HttpClientValues = Values<ReturnType<typeof httpClientFields>>;

@@ -1,4 +1,4 @@
-import { isJsonObject } from "../json-object.ts";
+import { isJsonObject } from "../kind.ts";
 import { setting, type Values } from "../setting.ts";
 
 export type S3Settings = Values<typeof s3Fields>;

@@ -1,15 +1,17 @@
 import { type Auth, encodeSession, hashToken, type Session, SESSION_COOKIE } from "@hearth/auth";
-import { shorten } from "@hearth/errors";
+import { FailedPreconditionError, shorten } from "@hearth/errors";
 import type { Clock, Random } from "@hearth/runtime";
 import { callerOf, CHALLENGE } from "@hearth/server";
 import type { Identity } from "@hearth/tenancy";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Logger } from "@hearth/telemetry";
 
 import { formOf, queryOf, sendPage } from "../http/pages.ts";
 import { MAX_COOKIE_VALUE_BYTES, setCookie } from "./cookies.ts";
 import type { OidcUser } from "./oidc-provider.ts";
-import type { OidcSignIn, PendingSignIn } from "./oidc-sign-in.ts";
+import { OidcSignIn, type PendingSignIn } from "./oidc-sign-in.ts";
 import { localPath, withReturn } from "./return-path.ts";
+import type { OidcSettings } from "./oidc-settings.ts";
 
 const TOKEN_SESSION_MS = 12 * 3_600_000;
 /** A user's groups are fixed at sign-in, so this is how long a change at the provider can take. */
@@ -191,4 +193,38 @@ function describe(error: unknown): string {
   const { message, cause, error: code, error_description: detail } = error as Record<string, unknown>;
   const parts = [message, cause instanceof Error && cause.message, code, detail];
   return parts.flatMap((part) => (typeof part === "string" ? shorten(part) : [])).join(": ");
+}
+
+export interface OpenSignInDeps {
+  readonly auth: Auth | undefined;
+  /** Whether the installation has other processes, which cannot read this one's cookies. */
+  readonly lacksSharedSecret: boolean;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/**
+ * Prepares the ways of signing in. Returns undefined without `-auth.file`.
+ *
+ * @throws {FailedPreconditionError} if OIDC is configured, but could not work.
+ */
+export async function openSignIn(
+  settings: OidcSettings,
+  { auth, lacksSharedSecret, clock, random, logger }: OpenSignInDeps,
+): Promise<SignInDeps | undefined> {
+  const hasOidc = settings.issuerUrl !== "";
+  if (hasOidc && !auth)
+    throw new FailedPreconditionError(
+      "-auth.oidc.issuer-url needs -auth.file, which gives groups their roles",
+    );
+  if (!auth) return undefined;
+  if (hasOidc && lacksSharedSecret)
+    throw new FailedPreconditionError(
+      "-auth.oidc.issuer-url needs -auth.secret-file if there are several processes, because a sign-in may begin at one and end at another",
+    );
+  if (lacksSharedSecret)
+    logger.warn("a browser that signs in here is unknown to all other processes; set -auth.secret-file");
+  const deps = { auth, clock, random };
+  return { ...deps, oidc: hasOidc ? await OidcSignIn.open(settings, deps) : undefined };
 }

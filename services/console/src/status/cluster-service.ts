@@ -1,11 +1,10 @@
 import { createClient, type Transport } from "@connectrpc/connect";
 import { ProcessService, type DescribeResponse } from "@hearth/proto/hearth/process/v1";
-import { ClusterService } from "@hearth/proto/hearth/v1";
+import { ClusterService, type RejectedSender } from "@hearth/proto/hearth/v1";
 import { implement, toConnectError, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import { mergeHistories } from "./metric-history.ts";
 import { listProcesses, type FailedCall, type ComponentName, type ProcessReports } from "./process-list.ts";
-import { mergeRejectedSenders } from "./rejected-senders.ts";
 
 /** A process that can be asked to describe itself. */
 export interface KnownProcess {
@@ -81,7 +80,9 @@ class ProcessPoller {
   poll(): Promise<TimedReports> {
     if (this.#latest && this.#clock.monotonicMs() < this.#expiresMs) return this.#latest;
     this.#expiresMs = Infinity;
-    this.#latest = this.#describeAll().finally(() => (this.#expiresMs = this.#clock.monotonicMs() + CACHE_MS));
+    this.#latest = this.#describeAll().finally(
+      () => (this.#expiresMs = this.#clock.monotonicMs() + CACHE_MS),
+    );
     return this.#latest;
   }
 
@@ -114,4 +115,17 @@ class ProcessPoller {
       };
     }
   }
+}
+
+const MAX_SENDERS = 100;
+
+/** Adds up what several distributors have seen of each sender. The most recent ones come first. */
+export function mergeRejectedSenders(senders: readonly RejectedSender[]): RejectedSender[] {
+  const newestFirst = senders.toSorted((a, b) => Number(b.lastTimeMs - a.lastTimeMs));
+  const groups = Map.groupBy(newestFirst, ({ reason, tokenName, address, forwardedFor, userAgent }) =>
+    JSON.stringify([reason, tokenName, address, forwardedFor, userAgent]),
+  );
+  return [...groups.values()]
+    .slice(0, MAX_SENDERS)
+    .map((group) => ({ ...group[0]!, count: group.reduce((sum, { count }) => sum + count, 0n) }));
 }

@@ -3,30 +3,40 @@ import { extname } from "node:path";
 import { NotFoundError } from "@hearth/errors";
 import { combineQueryLimits, type LimitsSource } from "@hearth/limits";
 import { systemClock } from "@hearth/runtime";
-import { acceptsEncoding, callerOf, needs } from "@hearth/server";
+import { acceptsEncoding, callerOf, needs, type Routes } from "@hearth/server";
 import {
   ASSET_PATH,
   ASSET_TYPES,
-  type BundleLoader,
+  type Bundle,
+  BundleLoader,
   OPERATOR_PAGES,
-  type ServedPages,
   PYROSCOPE_PATHS,
   renderUiPage,
-  type Bundle,
+  type ServedPages,
   type UiConfig,
 } from "@hearth/ui";
 import { VIEW_PATHS, viewAt } from "@hearth/reports/text/address";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { sendHtml } from "../http/pages.ts";
-import { mustSignIn, redirectToSignIn } from "../sign-in/browser-rejections.ts";
-import { sessionOf, type SessionOptions } from "../sign-in/sign-in-routes.ts";
+import { sendHtml, sendPage } from "../http/pages.ts";
+import { handleBrowserRejections, mustSignIn, redirectToSignIn } from "../sign-in/browser-rejections.ts";
+import { registerSignInRoutes, sessionOf, type SessionOptions } from "../sign-in/sign-in-routes.ts";
+import { SignIn, type SignInDeps } from "../sign-in/sign-in.ts";
 
-export interface UiOptions extends SessionOptions {
+interface UiOptions extends SessionOptions {
   readonly loader: BundleLoader;
   readonly limits: LimitsSource;
   /** The path prefix that a reverse proxy removes from requests, if it is configured. */
   readonly baseUrl: string;
+}
+
+export interface UiDeps extends Omit<UiOptions, "loader" | "signIn"> {
+  /** Undefined without `-auth.file`. */
+  readonly signIn: SignInDeps | undefined;
+  /** Whether this process serves the APIs that the views need, which a query frontend does. */
+  readonly hasViews: boolean;
+  /** Whether operator pages are served only on the admin port. */
+  readonly isAdminExclusive: boolean;
 }
 
 const SOURCE_CHECK_MS = 1_000;
@@ -37,8 +47,40 @@ const ENCODINGS = [
   { name: "gzip", extension: ".gz" },
 ];
 
+/**
+ * Returns the UI's routes for the public port and for the admin port of any process. Add them
+ * first, because they also lead browsers from the other routes to the sign-in form.
+ */
+export function uiRoutes({
+  hasViews,
+  isAdminExclusive,
+  ...deps
+}: UiDeps): Record<"public" | "admin", Routes> {
+  const loader = new BundleLoader();
+  const registerShared = async (app: FastifyInstance, port: "public" | "admin"): Promise<UiOptions> => {
+    const options = { ...deps, loader, signIn: deps.signIn && new SignIn(deps.signIn, port) };
+    if (options.signIn) handleBrowserRejections(app);
+    registerUiSupport(app, options);
+    await registerSignInRoutes(app, options);
+    return options;
+  };
+  const registerAdminHome = (app: FastifyInstance, path: string) =>
+    app.get(path, needs("monitor"), (_, reply) => sendPage(reply, { type: "admin", hasCluster: hasViews }));
+  return {
+    async public(app) {
+      const options = await registerShared(app, "public");
+      if (hasViews) registerUiRoutes(app, options);
+      if (!isAdminExclusive) registerAdminHome(app, "/admin");
+    },
+    async admin(app) {
+      await registerShared(app, "admin");
+      for (const path of ["/", "/admin"]) registerAdminHome(app, path);
+    },
+  };
+}
+
 /** Serves the page that all views share. */
-export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void {
+function registerUiRoutes(app: FastifyInstance, options: UiOptions): void {
   // All views are directly below the root, so a relative base works behind any proxy.
   const baseHref = options.baseUrl ? `${options.baseUrl.replace(/(?<!\/)\/+$/u, "")}${app.prefix}/` : "./";
   for (const path of [...Object.values(VIEW_PATHS), ...PYROSCOPE_PATHS]) {
@@ -55,7 +97,7 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
 }
 
 /** Serves the assets and settings that the views and the operator pages need, on any port. */
-export function registerUiSupport(app: FastifyInstance, options: UiOptions): void {
+function registerUiSupport(app: FastifyInstance, options: UiOptions): void {
   const { loader } = options;
   // Operator pages link to these fixed names, which redirect to the bundle's files. Rendering an
   // operator page therefore never has to wait for the bundle.

@@ -1,14 +1,14 @@
 import type { MessageShape } from "@bufbuild/protobuf";
 import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
+import { ResourceExhaustedError } from "@hearth/errors";
 import { allowedMaxNodes, type QueryLimits } from "@hearth/limits";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { responseFormKey, singleTenant, writtenResponse } from "@hearth/rpc";
-import { deadline, KeyedSemaphore } from "@hearth/runtime";
+import { type Clock, deadline, KeyedSemaphore, TokenBuckets } from "@hearth/runtime";
 import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-store";
 import type { WorkerPool } from "@hearth/worker-pool";
 
 import type * as tasks from "./ad-hoc-worker.ts";
-import { UploadRate, type UploadRateDeps } from "./upload-rate.ts";
 
 export interface AdHocDeps extends TenantStoreDeps, UploadRateDeps {
   readonly queryLimitsOf: (tenant: string) => QueryLimits;
@@ -81,4 +81,31 @@ export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<type
 
 function toMessage({ id, name, uploadedUnixMs }: AdHocFile) {
   return { id, name, uploadedAt: BigInt(uploadedUnixMs) };
+}
+
+export interface UploadRateDeps {
+  readonly adHocUploadsPerMinuteOf: (tenant: string) => number;
+  readonly clock: Clock;
+}
+
+/** Limits how often each tenant uploads. Uploads have a size limit, so this bounds bytes too. */
+export class UploadRate {
+  readonly #deps: UploadRateDeps;
+  readonly #buckets: TokenBuckets;
+
+  constructor(deps: UploadRateDeps) {
+    this.#deps = deps;
+    this.#buckets = new TokenBuckets(deps.clock);
+  }
+
+  /** @throws {ResourceExhaustedError} if the tenant may not upload now. */
+  admit(tenant: string): void {
+    const perMinute = this.#deps.adHocUploadsPerMinuteOf(tenant);
+    if (perMinute === 0) return;
+    if (this.#buckets.of(tenant, { ratePerSecond: perMinute / 60, burst: perMinute }).tryTake()) return;
+    throw new ResourceExhaustedError(
+      `too many ad hoc uploads: tenant=${tenant} limit=${perMinute} per minute; retry later, or raise ad_hoc_uploads_per_minute (-ad-hoc-profiles.uploads-per-minute)`,
+      { retryAfterMs: Math.ceil(60_000 / perMinute) },
+    );
+  }
 }

@@ -15,13 +15,30 @@ import {
   type DeletionSchema,
   ProfileDeletionService,
 } from "@hearth/proto/hearth/deletion/v1";
-import { type DeletionStatus, DeletionState } from "@hearth/proto/hearth/metastore/v1";
+import {
+  DeletionState,
+  type DeletionStatus,
+  type ListDeletionsRequestSchema,
+  type ListDeletionsResponse,
+  type RequestDeletionRequestSchema,
+  type RequestDeletionResponse,
+} from "@hearth/proto/hearth/metastore/v1";
 import { callerKey, implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
 import { identityName, onlyTenant } from "@hearth/tenancy";
 import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-store";
 import type { Clock } from "@hearth/runtime";
 
-import type { DeletionClient } from "./deletion-client.ts";
+/** Metastore calls made by the deletion API. */
+export interface DeletionClient {
+  requestDeletion(
+    request: MessageInitShape<typeof RequestDeletionRequestSchema>,
+    signal: AbortSignal,
+  ): Promise<RequestDeletionResponse>;
+  listDeletions(
+    request: MessageInitShape<typeof ListDeletionsRequestSchema>,
+    signal: AbortSignal,
+  ): Promise<ListDeletionsResponse>;
+}
 
 type Wire<T extends typeof DeletionSchema | typeof DeleteProfilesResponseSchema> = MessageInitShape<T>;
 

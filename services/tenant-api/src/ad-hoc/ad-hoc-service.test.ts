@@ -1,7 +1,7 @@
 import { ManualClock } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
-import { UploadRate } from "./upload-rate.ts";
+import { UploadRate } from "./ad-hoc-service.ts";
 
 it("limits each tenant's ad hoc uploads, and follows changes of the limit", async () => {
   const clock = new ManualClock();

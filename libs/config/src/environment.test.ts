@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { isServiceLink } from "./service-link.ts";
+import { isServiceLink } from "./environment.ts";
 
 describe("isServiceLink", () => {
   it.each([

@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { RejectedSenderSchema } from "@hearth/proto/hearth/v1";
 import { expect, it } from "@jest/globals";
 
-import { mergeRejectedSenders } from "./rejected-senders.ts";
+import { mergeRejectedSenders } from "./cluster-service.ts";
 
 function sender(address: string, count: number, lastTimeMs: number) {
   return create(RejectedSenderSchema, { address, count: BigInt(count), lastTimeMs: BigInt(lastTimeMs) });

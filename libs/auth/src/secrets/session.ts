@@ -5,8 +5,7 @@
  */
 import type { Random } from "@hearth/runtime";
 
-import { seal, unseal } from "../secrets/seal.ts";
-import type { Secrets } from "../secrets/secrets.ts";
+import { seal, type Secrets, unseal } from "./secrets.ts";
 
 export const SESSION_COOKIE = "hearth_session";
 

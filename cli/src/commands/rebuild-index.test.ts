@@ -9,7 +9,6 @@ function load(argv: readonly string[], yaml = "") {
     env: {},
     readFile: () => yaml,
     versionText: "",
-    modulesText: "",
   });
   if (outcome.type === "print") throw new Error("expected settings, got text to print");
   return outcome.settings;

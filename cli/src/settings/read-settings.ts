@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import {
   loadSettings,
-  modulesText,
   SettingsError,
   thisBuild,
   type LoadInput,
@@ -24,7 +23,6 @@ export function readSettings<S extends Schemas>(
     readFile: (path) => readFileSync(path, "utf8"),
     ...from,
     versionText: `hearth, version ${thisBuild.version}\n`,
-    modulesText: modulesText(),
   });
 }
 

@@ -52,13 +52,11 @@ const FLAGS = { tokens: "-auth.file", secrets: "-auth.secret-file" } as const;
 export class AuthFiles {
   /** Undefined without `-auth.file`. */
   readonly auth: Auth | undefined;
-  /** Undefined without `-auth.secret-file`. */
-  readonly secrets: { readonly current: Secrets } | undefined;
+  readonly audit: AuditLog;
   readonly internalToken: InternalToken;
   readonly #settings: AuthSettings;
   readonly #clock: Clock;
   readonly #files: OpenFiles;
-  readonly #audit: AuditLog;
   readonly #metrics: ReturnType<typeof reloadMetrics>;
   /** The last problem of each file, so that it is logged only once. */
   readonly #problems = new Map<keyof OpenFiles, string>();
@@ -78,10 +76,10 @@ export class AuthFiles {
     this.#settings = settings;
     this.#clock = deps.clock;
     this.#files = files;
-    this.#audit = new AuditLog(deps.auditLogger, deps.clock);
+    this.audit = new AuditLog(deps.auditLogger, deps.clock);
     this.#metrics = reloadMetrics(deps.registry);
-    for (const file of ["tokens", "secrets"] as const) if (files[file]) this.#metrics.isValid.set({ file }, 1);
-    this.secrets = files.secrets;
+    for (const file of ["tokens", "secrets"] as const)
+      if (files[file]) this.#metrics.isValid.set({ file }, 1);
     // With only a secret, the token is sent but not required. A running cluster can thus hand out
     // the secret first, and turn authentication on afterwards.
     const isRequired = files.tokens !== undefined;
@@ -93,12 +91,12 @@ export class AuthFiles {
     });
     // Without a shared secret, sessions are valid only in this process, and until it stops.
     const secrets = files.secrets ?? { current: new Secrets([newToken(deps.random)]) };
-    this.auth = files.tokens && new Auth({ ...deps, file: files.tokens, secrets, audit: this.#audit });
+    this.auth = files.tokens && new Auth({ ...deps, file: files.tokens, secrets, audit: this.audit });
   }
 
   /** Reloads the files periodically until `stop` is aborted. Run this as a background task. */
   async reloadUntil(stop: AbortSignal): Promise<void> {
-    if (!this.auth && !this.secrets) return;
+    if (!this.auth && !this.#files.secrets) return;
     while (!stop.aborted) {
       await this.#clock.sleep(this.#settings.reloadPeriodMs, stop);
       await this.reload();
@@ -118,10 +116,10 @@ export class AuthFiles {
     if (!source) return;
     try {
       const isChanged = await source.reload();
-      if (this.#problems.delete(file) || isChanged) this.#audit.recordReload(FLAGS[file]);
+      if (this.#problems.delete(file) || isChanged) this.audit.recordReload(FLAGS[file]);
     } catch (error) {
       const { message } = error as Error;
-      if (message !== this.#problems.get(file)) this.#audit.recordReload(FLAGS[file], message);
+      if (message !== this.#problems.get(file)) this.audit.recordReload(FLAGS[file], message);
       this.#problems.set(file, message);
     }
     this.#metrics.isValid.set({ file }, Number(!this.#problems.has(file)));

@@ -1,6 +1,6 @@
 export { Auth } from "./auth.ts";
 export { AuthFiles, authSettings } from "./auth-files.ts";
-export { AuditLog, isAudited } from "./observation/audit-log.ts";
+export { type AuditLog, isAudited } from "./observation/audit-log.ts";
 export type { RejectedSender } from "./observation/rejected-pushes.ts";
 export { InternalToken } from "./secrets/internal-token.ts";
 export { seal, Secrets, unseal } from "./secrets/secrets.ts";

@@ -36,7 +36,7 @@ export function unsetVariables(text: string, env: Environment): string[] {
   return [...new Set(names)];
 }
 
-/** Returns the first reference to a variable in a YAML file. */
+/** Returns the first reference to a variable, such as `${NAME}`, outside a YAML file's comments. */
 export function referenceInFile(text: string): Reference | undefined {
   return referenceIn(withoutComments(text));
 }
@@ -53,7 +53,9 @@ export function referenceInValue({ kind }: Setting<unknown>, value: unknown): Re
 
 function referenceIn(text: string): Reference | undefined {
   const match = REFERENCE.exec(text);
-  return match ? { text: match[0], withoutDefault: match[1] === undefined ? match[0] : `\${${match[1]}}` } : undefined;
+  return match
+    ? { text: match[0], withoutDefault: match[1] === undefined ? match[0] : `\${${match[1]}}` }
+    : undefined;
 }
 
 function withoutComments(text: string): string {

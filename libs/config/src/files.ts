@@ -2,7 +2,6 @@ import { readFile } from "node:fs/promises";
 
 import { FailedPreconditionError } from "@hearth/errors";
 
-
 export interface FileSource<T> {
   /** The flag that names the file, with its dash. */
   readonly flag: string;
@@ -23,9 +22,9 @@ export class ReloadingFile<T> {
   /** The invalid text that was read last. Keeping it saves parsing it at every poll. */
   #invalid: { readonly text: string; readonly error: unknown } | undefined;
 
-  /** @throws if the file cannot be read or is invalid. */
+  /** @throws {FailedPreconditionError} if the file cannot be read, or what `parse` throws. */
   static async open<T>(source: FileSource<T>): Promise<ReloadingFile<T>> {
-    return new ReloadingFile(source, await read(source));
+    return new ReloadingFile(source, await readSettingFile(source));
   }
 
   private constructor(source: FileSource<T>, text: string) {
@@ -44,7 +43,7 @@ export class ReloadingFile<T> {
    * @throws if the file cannot be read or is invalid. {@link current} then stays as it was.
    */
   async reload(): Promise<boolean> {
-    const text = await read(this.#source);
+    const text = await readSettingFile(this.#source);
     if (text === this.#text) return false;
     if (text === this.#invalid?.text) throw this.#invalid.error;
     try {
@@ -58,7 +57,8 @@ export class ReloadingFile<T> {
   }
 }
 
-function read({ flag, path }: FileSource<unknown>): Promise<string> {
+/** @throws {FailedPreconditionError} if the file that a setting names cannot be read. */
+export function readSettingFile({ flag, path }: Omit<FileSource<unknown>, "parse">): Promise<string> {
   return readFile(path, "utf8").catch((error: unknown) => {
     throw new FailedPreconditionError(fileProblem(flag, path, error), { cause: error });
   });

@@ -5,7 +5,6 @@ export { referenceInFile, referenceInValue } from "./environment.ts";
 export { fileProblem, type FileSource, ReloadingFile } from "./files.ts";
 export { formatDuration, parseDuration } from "./duration.ts";
 export { loadSettings, SettingsError, sourceSettings, type LoadInput, type LoadOutcome } from "./load.ts";
-export { modulesText } from "./help.ts";
 export { settingsReference } from "./reference.ts";
 export { changedSettings, renderSettings } from "./render.ts";
 export {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import * as z from "zod";
+import { modulesText } from "./help.ts";
 import { loadSettings, SettingsError, type LoadInput } from "./load.ts";
 import { defineSettings, setting } from "./setting.ts";
 
@@ -59,7 +60,6 @@ function load(given: { argv?: string[]; env?: Record<string, string>; file?: str
       throw Object.assign(new Error("ENOENT: no such file or directory"), { code: "ENOENT" });
     },
     versionText: "hearth 1.2.3\n",
-    modulesText: "all\n",
   };
   return loadSettings(schemas, input);
 }
@@ -211,7 +211,6 @@ describe("precedence", () => {
       env: { HEARTH_CONFIG_FILE: "a.yaml" },
       readFile: (path) => (path === "a.yaml" ? file : ""),
       versionText: "",
-      modulesText: "",
     });
     expect(outcome).toMatchObject({ type: "run", settings: { server: { port: 1 } } });
   });
@@ -447,7 +446,7 @@ describe("settings without a meaning here", () => {
 describe("flags that print a text", () => {
   it.each([
     { flag: "-version", want: "hearth 1.2.3\n" },
-    { flag: "--modules", want: "all\n" },
+    { flag: "--modules", want: modulesText() },
   ])("$flag", ({ flag, want }) => {
     expect(load({ argv: [flag] })).toEqual({ type: "print", text: want });
   });

@@ -3,10 +3,16 @@ import { closest, InvalidArgumentError } from "@hearth/errors";
 import { isClientVariable } from "./command-line.ts";
 import { buildCatalog, type AllSettings, type Catalog, type Entry, type Schemas } from "./catalog.ts";
 import { isOff, classifyFlag, classifyYamlPath, type CompatVerdict } from "./compat-flags.ts";
-import { expandVariables, isServiceLink, referenceInFile, referenceInValue, unsetVariables } from "./environment.ts";
+import {
+  expandVariables,
+  isServiceLink,
+  referenceInFile,
+  referenceInValue,
+  unsetVariables,
+} from "./environment.ts";
 import { fileProblem } from "./files.ts";
 import { parseFlags, type FlagShape, type GivenFlag } from "./flags.ts";
-import { helpText } from "./help.ts";
+import { helpText, modulesText } from "./help.ts";
 import { BadValue } from "./kind.ts";
 import { defineSettings, environmentName, setting } from "./setting.ts";
 import { YamlFile, type UnknownKey } from "./yaml-settings.ts";
@@ -32,8 +38,6 @@ export interface LoadInput {
   readonly readFile: (path: string) => string;
   /** Output of `-version`. */
   readonly versionText: string;
-  /** The text that the `-modules` flag prints. */
-  readonly modulesText: string;
 }
 
 export type LoadOutcome<S extends Schemas> =
@@ -135,7 +139,7 @@ class Loader {
     if (asked.has("help-all") || asked.has("help") || asked.has("h"))
       return helpText(this.#catalog, asked.has("help-all") ? "all" : "basic");
     if (asked.has("version")) return input.versionText;
-    if (asked.has("modules")) return input.modulesText;
+    if (asked.has("modules")) return modulesText();
     this.#problems.push(...problems);
     for (const flag of flags) this.#readFlag(flag);
     return undefined;

@@ -51,7 +51,6 @@ describe("renderSettings", () => {
       env: {},
       readFile: () => file,
       versionText: "",
-      modulesText: "",
     });
     expect(outcome).toMatchObject({ type: "run", settings: changed, warnings: [] });
   });

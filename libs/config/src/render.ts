@@ -18,24 +18,15 @@ export function renderSettings<S extends Schemas>(
   settings: AllSettings<S>,
   mode: RenderMode,
 ): string {
-  return stringify(settingsObject(schemas, settings, mode), { lineWidth: 0, aliasDuplicateObjects: false });
-}
-
-/** Like {@link renderSettings}, but returns a plain object instead of YAML text. */
-export function settingsObject<S extends Schemas>(
-  schemas: S,
-  settings: AllSettings<S>,
-  mode: RenderMode,
-): Record<string, unknown> {
-  const values = settings as Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   const root: Record<string, unknown> = {};
   for (const entry of buildCatalog(schemas).entries) {
     const { kind, yaml, default: byDefault } = entry.setting;
-    const value = mode === "default" ? byDefault : valueOf(values, entry);
+    const value = mode === "default" ? byDefault : valueOf(settings, entry);
     const isIncluded = mode !== "diff" || !isDeepStrictEqual(value, byDefault);
-    if (yaml !== undefined && isIncluded) setPath(root, yaml.split("."), withoutUrlSecrets(kind.toYaml(value)));
+    if (yaml !== undefined && isIncluded)
+      setPath(root, yaml.split("."), withoutUrlSecrets(kind.toYaml(value)));
   }
-  return root;
+  return stringify(root, { lineWidth: 0, aliasDuplicateObjects: false });
 }
 
 /** Lists the settings that differ from their defaults, by flag or YAML key. Secrets are masked. */
@@ -43,10 +34,9 @@ export function changedSettings<S extends Schemas>(
   schemas: S,
   settings: AllSettings<S>,
 ): { name: string; value: string }[] {
-  const values = settings as Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   return buildCatalog(schemas).entries.flatMap((entry) => {
     const { kind, flag, yaml, default: byDefault } = entry.setting;
-    const value = valueOf(values, entry);
+    const value = valueOf(settings, entry);
     if (yaml === undefined || isDeepStrictEqual(value, byDefault)) return [];
     const masked = withoutUrlSecrets(kind.toYaml(value));
     return {
@@ -56,8 +46,8 @@ export function changedSettings<S extends Schemas>(
   });
 }
 
-function valueOf(values: Readonly<Record<string, Readonly<Record<string, unknown>>>>, entry: Entry): unknown {
-  return values[entry.schema]?.[entry.field];
+function valueOf(settings: AllSettings<Schemas>, entry: Entry): unknown {
+  return settings[entry.schema]?.[entry.field];
 }
 
 function setPath(root: Record<string, unknown>, keys: readonly string[], value: unknown): void {

@@ -11,7 +11,7 @@ interface Given {
 
 function load({ flag, file = "", env = {} }: Given) {
   const argv = ["-config.file=hearth.yaml", ...(flag ? [flag] : [])];
-  const input = { argv, env, readFile: () => file, versionText: "", modulesText: "" };
+  const input = { argv, env, readFile: () => file, versionText: "" };
   return loadSettings({ limits: limitsSettings }, input);
 }
 

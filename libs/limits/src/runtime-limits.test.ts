@@ -185,7 +185,7 @@ describe("RuntimeLimits", () => {
 describe("runtimeConfigSettings", () => {
   const schemas = { limits: limitsSettings, runtimeConfig: runtimeConfigSettings };
   const load = (argv: string[]) =>
-    loadSettings(schemas, { argv, env: {}, readFile: () => "", versionText: "", modulesText: "" });
+    loadSettings(schemas, { argv, env: {}, readFile: () => "", versionText: "" });
 
   it("accept several files", () => {
     expect(load(["-runtime-config.file=a.yaml,b.yaml"])).toMatchObject({

@@ -7,7 +7,7 @@ import { openObjectStore, StorageError, type ObjectStore } from "../src/index.ts
 export const { signal } = new AbortController();
 
 export function settingsOf(flags: readonly string[]): StorageSettings {
-  const input = { argv: flags, env: {}, readFile: () => "", versionText: "", modulesText: "" };
+  const input = { argv: flags, env: {}, readFile: () => "", versionText: "" };
   const outcome = loadSettings({ storage: sharedSchemas.storage }, input);
   invariant(outcome.type === "run", "the flags must not ask for help");
   return outcome.settings.storage;

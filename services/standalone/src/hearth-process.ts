@@ -73,10 +73,7 @@ type ListenerContent = Pick<ServerDeps, "services" | "routes" | "callers" | "ope
 export interface StartOptions {
   /** The settings that the operator has given. The memory budget leaves them alone. */
   readonly givenFlags: ReadonlySet<string>;
-  /**
-   * Warnings that were produced while parsing the settings. They are logged at the very beginning
-   * of startup.
-   */
+  /** Warnings from parsing the settings, which are logged first. */
   readonly warnings: readonly string[];
   /** The configuration for exporting trace spans, or undefined if tracing is disabled. */
   readonly tracing: TracingPlan | undefined;
@@ -140,7 +137,7 @@ export class HearthProcess implements AsyncDisposable {
   async start(): Promise<void> {
     for (const warning of this.#options.warnings) this.#logger.warn(warning);
     requireKnownPeers(this.#settings);
-    if (this.#hasInternalListener) requireProtectedPorts(this.#context);
+    if (!this.#context.isSingleProcess) requireProtectedPorts(this.#context);
     const threads = this.#context.resources.use(new RunningThreads());
     this.#context.memory = startMemoryWatch(this.#budget, threads, this.#context);
     startThreadWatch(threads, this.#context);
@@ -167,12 +164,9 @@ export class HearthProcess implements AsyncDisposable {
       this.#settings.adminServer.mode === "disabled"
         ? undefined
         : await this.#listen(adminListener(this.#settings), this.#adminContent(components, ui.admin));
-    const internalServer = this.#hasInternalListener
-      ? await this.#listen(internalListener(this.#context), {
-          services: this.#context.services,
-          routes: [],
-        })
-      : undefined;
+    const internalServer = this.#context.isSingleProcess
+      ? undefined
+      : await this.#listen(internalListener(this.#context), { services: this.#context.services, routes: [] });
     this.#enableMaintenance({ port: publicServer.port, adminPort: adminServer?.port });
     this.#health.start(this.#context.services.map(({ service }) => service.typeName));
     for (const component of components) component.onListening?.();
@@ -232,7 +226,7 @@ export class HearthProcess implements AsyncDisposable {
     // Drain the public port only in a multi-process deployment. With a single process, clients have
     // no other instance to move to. The internal port never needs draining, because its callers
     // fail over to another process when the port is closed.
-    if (this.#hasInternalListener) await this.#publicServer?.drain(shutdownDrainTimeoutMs);
+    if (!this.#context.isSingleProcess) await this.#publicServer?.drain(shutdownDrainTimeoutMs);
     return 0;
   }
 
@@ -272,14 +266,6 @@ export class HearthProcess implements AsyncDisposable {
 
   async #isReady(scope: ReadinessScope): Promise<boolean> {
     return (await this.#readiness.evaluate(scope)).every(({ ready }) => ready);
-  }
-
-  /**
-   * Whether this process needs an internal port for calls from other processes. The port is needed
-   * unless the process runs every service and its metastore has no peers.
-   */
-  get #hasInternalListener(): boolean {
-    return !this.#context.isSingleProcess;
   }
 
   /**
@@ -405,7 +391,6 @@ export class HearthProcess implements AsyncDisposable {
       registry: this.#context.registry,
       buildInfo: thisBuild,
       probesOnly,
-
       config: {
         current: () => renderSettings(schemas, settings, "current"),
         diff: () => renderSettings(schemas, this.#context.loadedSettings, "diff"),

@@ -28,7 +28,6 @@ describe("a process with an internal port", () => {
       env: {},
       readFile: () => "",
       versionText: "",
-      modulesText: "",
     });
     if (outcome.type !== "run") throw new Error("expected settings");
     const context = { ...outcome, logger: noopLogger, internalTls: undefined, metastoreHasPeers: false };

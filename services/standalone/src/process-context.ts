@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { Transport } from "@connectrpc/connect";
-import { AuditLog, type Auth, AuthFiles, type InternalToken } from "@hearth/auth";
+import { type Auth, AuthFiles, type InternalToken } from "@hearth/auth";
 import { targetsOf, type Target } from "@hearth/config";
 import { invariant } from "@hearth/errors";
 import { RuntimeLimits } from "@hearth/limits";
@@ -97,7 +97,6 @@ export class ProcessContext {
   readonly #storage = new AsyncDisposableStack();
   readonly #pools = new Map<string, ServicePool>();
   #authFiles: AuthFiles | undefined;
-  #audit: AuditLog | undefined;
   #httpTls: CertificateFiles | undefined;
   #internalTls: MutualTls | undefined;
   #ingestThreads: Threads | undefined;
@@ -246,7 +245,6 @@ export class ProcessContext {
     });
     this.#authFiles = files;
     this.tasks.spawn("auth", (stop) => files.reloadUntil(stop));
-    this.#audit = new AuditLog(logger.child("audit"), this.clock);
     const { httpTls } = this.settings;
     if (httpTls.certPath !== "") {
       const handshake = handshakeOptions(httpTls);
@@ -263,8 +261,8 @@ export class ProcessContext {
   }
 
   async #openCertificate(settings: CertificateSettings): Promise<CertificateFiles> {
-    invariant(this.#audit, "openAuth has been called");
-    const deps = { clock: this.clock, metrics: this.tlsMetrics, audit: this.#audit };
+    invariant(this.#authFiles, "openAuth has been called");
+    const deps = { clock: this.clock, metrics: this.tlsMetrics, audit: this.#authFiles.audit };
     const files = await CertificateFiles.open(settings, deps);
     this.tasks.spawn("tls", (stop) => files.reloadUntil(this.settings.httpTls.reloadPeriodMs, stop));
     return files;

@@ -67,7 +67,7 @@ function fileWith(values: readonly (readonly [path: string, text: string])[]): s
 }
 
 function load(given: Partial<LoadInput>) {
-  const nothing = { argv: [], env: {}, readFile: () => "", versionText: "", modulesText: "" };
+  const nothing = { argv: [], env: {}, readFile: () => "", versionText: "" };
   return loadSettings(schemas, { ...nothing, ...given });
 }
 

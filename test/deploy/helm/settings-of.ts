@@ -50,7 +50,6 @@ export function settingsOf(
     env,
     readFile: () => configFile,
     versionText: "",
-    modulesText: "",
   });
   if (outcome.type === "print") throw new Error("these flags do not start the server");
   return outcome.settings;

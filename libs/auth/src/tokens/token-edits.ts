@@ -23,7 +23,11 @@ export interface NewEntry {
 
 const FLOW = { flow: true };
 
-/** @throws {FailedPreconditionError} if the file is invalid, or already has this name. */
+/**
+ * Returns the file's text with a new token.
+ *
+ * @throws {FailedPreconditionError} if the file is invalid, or already has this name.
+ */
 export function withEntry(file: AuthFileText, entry: NewEntry): string {
   const document: Document = parseDocument(file.text);
   if (document.contents === null && document.errors.length === 0) document.contents = document.createNode({});

@@ -1,7 +1,6 @@
-import { readFile } from "node:fs/promises";
 import { FailedPreconditionError } from "@hearth/errors";
 
-import { fileProblem } from "../files.ts";
+import { readSettingFile } from "../files.ts";
 import { setting, type Values } from "../setting.ts";
 
 type HttpClientValues = Values<ReturnType<typeof httpClientFields>>;
@@ -79,9 +78,7 @@ export async function httpClientOptions(
   const options = { timeoutMs, headers: headersOf(values) };
   if (caFile === "") return options;
   const flag = `-${prefix}.ca-file`;
-  const ca = await readFile(caFile, "utf8").catch((error: unknown) => {
-    throw new FailedPreconditionError(fileProblem(flag, caFile, error), { cause: error });
-  });
+  const ca = await readSettingFile({ flag, path: caFile });
   if (!ca.includes("-----BEGIN CERTIFICATE-----"))
     throw new FailedPreconditionError(
       `${flag} must name a PEM file that contains a certificate: path=${caFile}`,

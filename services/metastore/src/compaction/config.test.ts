@@ -16,7 +16,6 @@ function levelsFrom(levels: string): unknown {
       env: {},
       readFile: () => `metastore: { levels: ${levels} }`,
       versionText: "",
-      modulesText: "",
     },
   );
   const settings = outcome.type === "run" ? outcome.settings.metastore : defaultsOf(metastoreSettings);

@@ -19,7 +19,6 @@ function budgetOf(memoryMib: number, cpus: number, ...argv: string[]): Budget {
     env: {},
     readFile: () => "",
     versionText: "",
-    modulesText: "",
   });
   if (outcome.type !== "run") throw new Error("expected settings");
   return planBudget(outcome.settings, outcome.givenFlags, { memoryBytes: memoryMib * MIB, cpus });

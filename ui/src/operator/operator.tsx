@@ -16,6 +16,7 @@ import type { ServedPages } from "../api/served-pages.ts";
 import { session } from "../api/session.ts";
 import { useQuery } from "../api/use-query.ts";
 import { TenantButton, TenantRequired } from "../app/tenant.tsx";
+import { useIsPhone } from "../browser/layout.ts";
 import { startTheme, startTimeZone, toggleTheme } from "../browser/preferences.ts";
 import { IconButton } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
@@ -29,9 +30,16 @@ import { MetastoreClientTest, MetastoreNodes } from "./metastore-pages.tsx";
 import type { OperatorPage } from "./page-data.ts";
 import { SignIn } from "./sign-in.tsx";
 
-const TABS = { "./": "Services", compare: "Compare", file: "Open a file", status: "Server" };
+const TABS = {
+  "./": "Services",
+  functions: "Functions",
+  compare: "Compare",
+  file: "Open a file",
+  status: "Server",
+};
 
 function Header(served: ServedPages): VNode {
+  const isPhone = useIsPhone();
   return (
     <>
       <header class="top">
@@ -42,7 +50,7 @@ function Header(served: ServedPages): VNode {
           {served.hasViews &&
             Object.entries(TABS).map(([path, title]) => (
               <a key={path} class="tab" href={path} aria-current={path === "status" || undefined}>
-                {title}
+                {path === "file" && isPhone ? "File" : title}
               </a>
             ))}
         </nav>

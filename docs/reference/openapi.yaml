@@ -1291,6 +1291,12 @@ paths:
       tags:
         - Operators
       summary: Show the state of compaction
+      parameters:
+        - name: blocks
+          in: query
+          description: Adds the JSON field `blocks`, which says whose data the quarantined blocks hold.
+          schema:
+            type: string
       responses:
         "200":
           description: "A page, or JSON if the request has `Accept: application/json`."
@@ -1306,11 +1312,8 @@ paths:
         "403":
           $ref: "#/components/responses/Forbidden"
         default:
-          description: "The request failed. The body is a page, or JSON with `Accept: application/json`."
+          description: The request failed.
           content:
-            text/html:
-              schema:
-                type: string
             application/json:
               schema:
                 $ref: "#/components/schemas/Error"
@@ -1318,7 +1321,7 @@ paths:
       operationId: releaseBlocks
       tags:
         - Operators
-      summary: Release quarantined blocks, or give up corrupt ones
+      summary: Release quarantined blocks, or discard corrupt ones
       requestBody:
         required: true
         content:
@@ -1331,7 +1334,7 @@ paths:
                   items:
                     type: string
                   description: Block IDs or `all`.
-                give-up:
+                discard:
                   type: array
                   items:
                     type: string
@@ -1350,11 +1353,8 @@ paths:
         "403":
           $ref: "#/components/responses/Forbidden"
         default:
-          description: "The request failed. The body is a page, or JSON with `Accept: application/json`."
+          description: The request failed.
           content:
-            text/html:
-              schema:
-                type: string
             application/json:
               schema:
                 $ref: "#/components/schemas/Error"
@@ -1432,11 +1432,8 @@ paths:
         "403":
           $ref: "#/components/responses/Forbidden"
         default:
-          description: "The request failed. The body is a page, or JSON with `Accept: application/json`."
+          description: The request failed.
           content:
-            text/html:
-              schema:
-                type: string
             application/json:
               schema:
                 $ref: "#/components/schemas/Error"

@@ -77,7 +77,7 @@ export const metastore: Dashboard = {
         title: "Quarantined blocks",
         shows: "The blocks that compaction has set aside because their objects are missing or corrupt.",
         normal: "There are none.",
-        action: "The page `/compaction` lists them. Restore and release them, or give them up.",
+        action: "The page `/compaction` lists them. Restore and release them, or discard them.",
         unit: "count",
         queries: { quarantined: ofLeader(series("pyroscope_metastore_compaction_quarantined_blocks")) },
       },

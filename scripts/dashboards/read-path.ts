@@ -108,7 +108,7 @@ export const readPath: Dashboard = {
         shows: "The queries whose results lack the data of missing or corrupt blocks.",
         normal: "There are none.",
         action:
-          "The page `/corrupt-blocks` of a query frontend lists the blocks. Restore them, or give them up.",
+          "The page `/corrupt-blocks` of a query frontend lists the blocks. Restore them, or discard them.",
         unit: "perSecond",
         queries: { incomplete: rate(series("pyroscope_query_frontend_incomplete_queries_total")) },
       },
@@ -116,7 +116,7 @@ export const readPath: Dashboard = {
         title: "Corrupt blocks",
         shows: "The blocks that each frontend could not read within the last hour.",
         normal: "There are none.",
-        action: "Open the page `/corrupt-blocks` of that frontend. Restore the blocks, or give them up.",
+        action: "Open the page `/corrupt-blocks` of that frontend. Restore the blocks, or discard them.",
         unit: "count",
         queries: { "{{process}}": perProcess(series("pyroscope_query_frontend_corrupt_blocks")) },
       },

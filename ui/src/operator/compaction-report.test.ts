@@ -152,7 +152,7 @@ describe("the compaction page", () => {
       shows: "6, sums per 1 h|",
     },
     {
-      name: "shows a tenant's downsampling, and at what age they start",
+      name: "shows a tenant's downsampling, and at what age it starts",
       report: {
         tenants: [
           {

@@ -47,24 +47,19 @@ import { readContainerLimits } from "./memory/container-limits.ts";
 import { startMemoryWatch } from "./memory/start-memory-watch.ts";
 import { startThreadWatch } from "./start-thread-watch.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
-import type { Component } from "./components/component.ts";
+import { type Component, withDependencyChecks } from "./components/component.ts";
 import { addGateway } from "./components/public-apis.ts";
 import { startCompactionWorker } from "./components/start-compaction-worker.ts";
 import { processStatus, processUi } from "./components/start-console.ts";
 import { startDistributor } from "./components/start-distributor.ts";
-import { startMcp } from "./components/start-mcp.ts";
-import { startMonitor } from "./components/start-monitor.ts";
+import { startMcp, startMonitor, startRuler, startScraper, startSelfProfiler } from "./components/start-small-services.ts";
 import { startQueryFrontend } from "./components/start-query-frontend.ts";
-import { startRuler } from "./components/start-ruler.ts";
-import { startScraper } from "./components/start-scraper.ts";
-import { startSelfProfiler } from "./components/start-self-profiler.ts";
 import {
   startMetastore,
   startQueryBackend,
   startSegmentWriter,
 } from "./components/start-storage-components.ts";
 import { ProcessContext } from "./process-context.ts";
-import { withDependencyChecks } from "./components/dependency-checks.ts";
 import { schemas, type HearthSettings } from "./settings.ts";
 
 /** The services and routes that one listener serves, and how it identifies tenants. */

@@ -7,10 +7,12 @@ import type { QueryBackendService } from "@hearth/query-backend";
 import { QueryFrontendService } from "@hearth/query-frontend";
 import { metastoreClients, queryBackendClient } from "@hearth/rpc/clients";
 import { componentCheck } from "@hearth/server";
+import { TenantApiService } from "@hearth/tenant-api";
+import type { Threads } from "@hearth/worker-pool";
+
 import type { ProcessContext } from "../process-context.ts";
-import { internalComponent, type Component } from "./component.ts";
+import { type Component, internalComponent } from "./component.ts";
 import { startConsole } from "./start-console.ts";
-import { startTenantApi } from "./start-tenant-api.ts";
 
 const QUERY_BACKEND = {
   name: "query backend",
@@ -82,4 +84,32 @@ export async function startQueryFrontend(
     await startTenantApi(context, limits, frontend.threads),
     await startConsole(context, { limits, corruptBlocks: () => frontend.corruptBlocks() }),
   ];
+}
+
+/** Starts the tenant API, which shares the query frontend's `threads`. */
+async function startTenantApi(
+  context: ProcessContext,
+  limits: LimitsSource,
+  threads: Threads,
+): Promise<Component> {
+  const { addresses, queryFrontend, vcs } = context.settings;
+  const { deletions } = metastoreClients(await context.transportTo("metastore", addresses.metastore));
+  const { services, operatorServices } = new TenantApiService({
+    ...context.shared,
+    vcs,
+    threads,
+    deletions: {
+      requestDeletion: (request, signal) => deletions.requestDeletion(request, { signal }),
+      listDeletions: (request, signal) => deletions.listDeletions(request, { signal }),
+    },
+    tenantSettings: context.tenantSettings,
+    tenantDeletions: context.tenantDeletions,
+    openObjectStore: () => context.openObjectStore(),
+    maxResponseBytes: queryFrontend.maxResponseBytes,
+    queryLimitsOf: (tenant) => combineQueryLimits([limits.limitsFor(tenant)]),
+    staticRulesOf: (tenant) => limits.limitsFor(tenant).recordingRules,
+    maxRulesOf: (tenant) => limits.limitsFor(tenant).maxRecordingRules,
+    adHocUploadsPerMinuteOf: (tenant) => limits.limitsFor(tenant).adHocUploadsPerMinute,
+  });
+  return { ...internalComponent(), publicServices: services, operatorServices };
 }

@@ -52,7 +52,13 @@ import { addGateway } from "./components/public-apis.ts";
 import { startCompactionWorker } from "./components/start-compaction-worker.ts";
 import { processStatus, processUi } from "./components/start-console.ts";
 import { startDistributor } from "./components/start-distributor.ts";
-import { startMcp, startMonitor, startRuler, startScraper, startSelfProfiler } from "./components/start-small-services.ts";
+import {
+  startMcp,
+  startMonitor,
+  startRuler,
+  startScraper,
+  startSelfProfiler,
+} from "./components/start-small-services.ts";
 import { startQueryFrontend } from "./components/start-query-frontend.ts";
 import {
   startMetastore,
@@ -145,7 +151,7 @@ export class HearthProcess implements AsyncDisposable {
     const ui = await processUi(this.#context, limits);
     const checks = await withDependencyChecks(
       this.#context,
-      components.flatMap((component) => component.checks),
+      components.flatMap((component) => component.checks ?? []),
     );
     this.#readiness = new Readiness(checks, this.#context.clock);
     await this.#options.beforeListening?.();
@@ -333,13 +339,13 @@ export class HearthProcess implements AsyncDisposable {
     const operator = operatorFunctions(components, accessOnClientPort(this.#settings.adminServer));
     return {
       services: [
-        ...components.flatMap((component) => component.publicServices),
+        ...components.flatMap((component) => component.publicServices ?? []),
         ...(isAdminExclusive ? movedServices(operator.services, httpListenPort) : []),
         ...clientFeatures({ hasRuler: this.#settings.ruler.enabled }),
       ],
       routes: [
         ui,
-        ...components.flatMap((component) => component.routes),
+        ...components.flatMap((component) => component.routes ?? []),
         this.#operations({ probesOnly: isAdminExclusive }),
       ],
       operator: isAdminExclusive ? undefined : operator,
@@ -397,8 +403,8 @@ export class HearthProcess implements AsyncDisposable {
 
 function operatorFunctions(components: readonly Component[], access: OperatorAccess): OperatorFunctions {
   return {
-    services: components.flatMap((component) => component.operatorServices),
-    routes: components.flatMap((component) => component.operatorRoutes),
+    services: components.flatMap((component) => component.operatorServices ?? []),
+    routes: components.flatMap((component) => component.operatorRoutes ?? []),
     access,
   };
 }

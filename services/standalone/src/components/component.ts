@@ -1,5 +1,11 @@
 import type { ServiceRegistration } from "@hearth/rpc";
-import { metastoreCheck, type ReadinessCheck, type RequestObserver, type Routes, storageCheck } from "@hearth/server";
+import {
+  metastoreCheck,
+  type ReadinessCheck,
+  type RequestObserver,
+  type Routes,
+  storageCheck,
+} from "@hearth/server";
 import { bucketLocation } from "@hearth/object-store";
 import type { ProcessContext } from "../process-context.ts";
 
@@ -8,8 +14,8 @@ import type { ProcessContext } from "../process-context.ts";
  * process.
  */
 export interface Component {
-  readonly publicServices: readonly ServiceRegistration[];
-  readonly routes: readonly Routes[];
+  readonly publicServices?: readonly ServiceRegistration[];
+  readonly routes?: readonly Routes[];
   /**
    * Watches the requests on the public port. At most one component of a process has an observer.
    */
@@ -19,19 +25,11 @@ export interface Component {
    * depending on `-admin-server.mode`. By default, the server accepts changes through them and
    * through `operatorRoutes` only from local callers.
    */
-  readonly operatorServices: readonly ServiceRegistration[];
-  readonly operatorRoutes: readonly Routes[];
-  readonly checks: readonly ReadinessCheck[];
+  readonly operatorServices?: readonly ServiceRegistration[];
+  readonly operatorRoutes?: readonly Routes[];
+  readonly checks?: readonly ReadinessCheck[];
   /** Starts work that must not delay the start of the process. */
   readonly onListening?: () => void;
-}
-
-/**
- * Returns a `Component` with no public or operator endpoints, for a service that is only used
- * internally.
- */
-export function internalComponent(checks: readonly ReadinessCheck[] = []): Component {
-  return { publicServices: [], routes: [], operatorServices: [], operatorRoutes: [], checks };
 }
 
 /**

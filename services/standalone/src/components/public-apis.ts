@@ -38,7 +38,7 @@ const PROVIDERS = {
 export function addGateway(context: ProcessContext, components: readonly Component[]): void {
   const offered = new Set(Object.values(PROVIDERS).flatMap<DescService>(({ services }) => services));
   const services = components
-    .flatMap((component) => component.publicServices)
+    .flatMap((component) => component.publicServices ?? [])
     .filter(({ service }) => offered.has(service));
   if (services.length === 0) return;
   context.services.push(

@@ -3,7 +3,7 @@ import { DebugInfoIndexer, IndexThread } from "@hearth/debug-files";
 import type { LimitsSource } from "@hearth/limits";
 import { metastoreClients } from "@hearth/rpc/clients";
 import type { ProcessContext } from "../process-context.ts";
-import { internalComponent, type Component } from "./component.ts";
+import type { Component } from "./component.ts";
 
 /**
  * Starts the compaction worker. The worker has no RPC endpoints, because it gets its jobs by
@@ -30,7 +30,7 @@ export async function startCompactionWorker(
   context.resources.use(worker);
   await worker.start();
   await startIndexer(context, limits);
-  return internalComponent();
+  return {};
 }
 
 async function startIndexer(context: ProcessContext, limits: LimitsSource): Promise<void> {

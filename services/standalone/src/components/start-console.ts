@@ -47,7 +47,6 @@ export async function startConsole(
       // If this process runs a metastore, `startMetastore` has already added these pages.
       ...(context.runs("metastore") ? [] : await openMetastorePages(context)),
     ],
-    checks: [],
   };
 }
 

@@ -15,7 +15,7 @@ import {
 import { releaseBytes, TaskGroup } from "@hearth/runtime";
 import { componentCheck } from "@hearth/server";
 import type { ProcessContext } from "../process-context.ts";
-import { internalComponent, type Component } from "./component.ts";
+import type { Component } from "./component.ts";
 import { startIngestThread } from "./start-ingest-thread.ts";
 
 const SEGMENT_WRITER = {
@@ -62,7 +62,6 @@ export async function startDistributor(
   await startIngestThread(distributor, context.clock);
   context.services.push(distributor.arrivals.serve(context.tenantDeletions));
   return {
-    ...internalComponent(),
     publicServices: [...distributor.services, ...debugInfo.services],
     routes: [(app) => distributor.registerRoutes(app), (app) => debugInfo.registerRoutes(app)],
     observer: distributor.arrivals.observer,

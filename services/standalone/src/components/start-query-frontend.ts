@@ -11,7 +11,7 @@ import { TenantApiService } from "@hearth/tenant-api";
 import type { Threads } from "@hearth/worker-pool";
 
 import type { ProcessContext } from "../process-context.ts";
-import { type Component, internalComponent } from "./component.ts";
+import type { Component } from "./component.ts";
 import { startConsole } from "./start-console.ts";
 
 const QUERY_BACKEND = {
@@ -74,7 +74,6 @@ export async function startQueryFrontend(
     });
   }
   const component: Component = {
-    ...internalComponent(),
     publicServices: frontend.services,
     routes: [(app) => frontend.registerRoutes(app)],
     checks: pool ? [componentCheck(pool, { ...QUERY_BACKEND, address: addresses.queryBackend })] : [],
@@ -111,5 +110,5 @@ async function startTenantApi(
     maxRulesOf: (tenant) => limits.limitsFor(tenant).maxRecordingRules,
     adHocUploadsPerMinuteOf: (tenant) => limits.limitsFor(tenant).adHocUploadsPerMinute,
   });
-  return { ...internalComponent(), publicServices: services, operatorServices };
+  return { publicServices: services, operatorServices };
 }

@@ -13,14 +13,14 @@ import { SelfProfilerService } from "@hearth/self-profiler";
 import type { RunningThreads } from "@hearth/worker-pool";
 
 import type { ProcessContext } from "../process-context.ts";
-import { type Component, internalComponent } from "./component.ts";
+import type { Component } from "./component.ts";
 import { connectPublicApis, connectSmallService } from "./public-apis.ts";
 
 export async function startMcp(context: ProcessContext): Promise<Component> {
   const { alerts, process, server } = context.settings;
   const { deps } = await connectSmallService(context, { name: "mcp", calls: ["query-frontend"] });
   const settings = { ...process, externalUrl: alerts.externalUrl, baseUrl: server.baseUrl };
-  return { ...internalComponent(), routes: [mcpRoutes(settings, { ...deps, version: thisBuild.version })] };
+  return { routes: [mcpRoutes(settings, { ...deps, version: thisBuild.version })] };
 }
 
 export async function startMonitor(context: ProcessContext): Promise<Component> {
@@ -31,7 +31,7 @@ export async function startMonitor(context: ProcessContext): Promise<Component> 
   const { deps, checks } = await connectSmallService(context, { name: "monitor", calls: ["query-frontend"] });
   const settings = { ...findings, queryTimeoutMs: queryFrontend.queryTimeoutMs, alerts };
   context.resources.use(new MonitorService(settings, { ...deps, client })).start();
-  return internalComponent(checks);
+  return { checks };
 }
 
 /** Serves the ruler's API, and evaluates recording rules if that is enabled. */
@@ -43,7 +43,7 @@ export async function startRuler(context: ProcessContext, limits: LimitsSource):
     staticRulesOf: (tenant: string) => limits.limitsFor(tenant).recordingRules,
   };
   const { service, routes } = rulerApi(ruler, deps);
-  const component = { ...internalComponent(), publicServices: [service], routes: [routes] };
+  const component = { publicServices: [service], routes: [routes] };
   if (!ruler.enabled) {
     if (ruler.remoteWriteUrl !== "")
       deps.logger.warn("-ruler.remote-write-url has no effect without -ruler.enabled");
@@ -68,7 +68,7 @@ export async function startRuler(context: ProcessContext, limits: LimitsSource):
 export async function startScraper(context: ProcessContext): Promise<Component> {
   const { scrape, process, addresses } = context.settings;
   if (!isScraping(scrape)) {
-    if (!process.target.includes("scraper")) return internalComponent();
+    if (!process.target.includes("scraper")) return {};
     throw new FailedPreconditionError("-target=scraper needs -scrape.targets or -scrape.config-file");
   }
   const { openScraper } = await import("@hearth/scraper/service");
@@ -85,7 +85,7 @@ export async function startScraper(context: ProcessContext): Promise<Component> 
   );
   context.resources.use(scraper);
   context.services.push(scraper.service);
-  return { ...internalComponent(checks), onListening: () => scraper.start() };
+  return { checks, onListening: () => scraper.start() };
 }
 
 /** Starts the component that profiles the process. Readiness does not depend on its pushes. */
@@ -109,7 +109,6 @@ export async function startSelfProfiler(
     hostname: hostname(),
   };
   return {
-    ...internalComponent(),
     operatorRoutes: server.registerInstrumentation ? [profiler.routes] : [],
     onListening: () =>
       apis && profiler.startPushing({ transport: apis.publicApi(Caller.forTenants([tenant])), labels }),

@@ -16,7 +16,7 @@ import { SegmentWriterService } from "@hearth/segment-writer";
 import { openMetastorePages } from "./start-console.ts";
 import { readContainerLimits } from "../memory/container-limits.ts";
 import type { ProcessContext } from "../process-context.ts";
-import { internalComponent, type Component } from "./component.ts";
+import type { Component } from "./component.ts";
 import { startIngestThread } from "./start-ingest-thread.ts";
 
 /**
@@ -66,7 +66,7 @@ export async function startMetastore(
   await withDiskErrors(context.settings.metastore.raftDir, () => metastore.start());
   context.addMetastore(metastore);
   return {
-    ...internalComponent(metastoreReadinessChecks(metastore)),
+    checks: metastoreReadinessChecks(metastore),
     operatorRoutes: await openMetastorePages(context),
   };
 }

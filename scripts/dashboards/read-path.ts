@@ -141,7 +141,7 @@ export const readPath: Dashboard = {
         queries: { "{{process}}": perProcess(series("pyroscope_ruler_lag_seconds")) },
       },
       {
-        title: "Windows given up",
+        title: "Skipped windows",
         shows: "The windows for which a rule has no samples, by reason.",
         normal: "There are none.",
         action: "The command `hearth rules list` shows the limit or the receiver's response.",

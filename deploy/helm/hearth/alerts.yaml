@@ -302,5 +302,5 @@ groups:
           sum by (namespace, job, reason) (increase(pyroscope_ruler_missed_windows_total{job=~".*hearth.*", reason!="invalid"}[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Windows of recording rules were given up as {{ $labels.reason }}."
+          summary: "Windows of recording rules were skipped as {{ $labels.reason }}."
           runbook_url: docs/operations/runbooks.md#hearthrecordedsampleslost

@@ -1039,7 +1039,7 @@ spec:
     - alert: HearthRecordedSamplesLost
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthrecordedsampleslost
-        summary: Windows of recording rules were given up as {{ $labels.reason }}.
+        summary: Windows of recording rules were skipped as {{ $labels.reason }}.
       expr: |
         sum by (namespace, job, reason) (increase(pyroscope_ruler_missed_windows_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", reason!="invalid"}[15m])) > 0
       labels:

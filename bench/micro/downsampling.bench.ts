@@ -1,6 +1,6 @@
 import {
   BlockWriter,
-  MemorySink,
+  MemoryPartSink,
   mergeBlocks,
   DAILY,
   DOWNSAMPLED_KINDS,
@@ -49,7 +49,7 @@ async function merged(objects: readonly Uint8Array[], targetKind: BlockKind): Pr
     meta: readBlockMeta(bytes),
     reader: { read: async (offset: number, length: number) => bytes.slice(offset, offset + length) },
   }));
-  const input = { sources, openSink: () => new MemorySink(), targetKind };
+  const input = { sources, openSink: () => new MemoryPartSink(), targetKind };
   const { outputs } = await mergeBlocks(input, never);
   return outputs[0]!.sink.build();
 }
@@ -61,7 +61,7 @@ function blocksOfService(): Uint8Array[] {
   return Array.from({ length: Math.floor((HOURS * 3600) / BLOCK_SECONDS) }, (_, number) => {
     const merger = new ProfileMerger();
     for (let i = 0; i < profiles; i++) merger.add(decodeProfileColumns(program.profile(SAMPLES)));
-    const sink = new MemorySink();
+    const sink = new MemoryPartSink();
     const identity = { tenant: "anonymous", shard: 1, kind: kindOfLevel(3), createdBy: "" };
     const writer = new BlockWriter(identity, sink);
     writer.addDataset("anonymous", program.service, merger.build());

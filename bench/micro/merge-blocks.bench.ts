@@ -1,4 +1,4 @@
-import { MemorySink, mergeBlocks, verifyBlock } from "@hearth/block";
+import { MemoryPartSink, mergeBlocks, verifyBlock } from "@hearth/block";
 import { bench, group } from "mitata";
 
 import { Program, segmentsOf, sourceOf } from "../support/program-segments.ts";
@@ -41,7 +41,7 @@ async function registerShape({ services, stacks, profiles, samples }: Shape): Pr
   const segments = segmentsOf({ programs, segments: SEGMENTS, profiles, samples });
   const merge = async (objects: readonly Uint8Array[]): Promise<Uint8Array> => {
     const sources = objects.map(sourceOf);
-    const { outputs } = await mergeBlocks({ sources, openSink: () => new MemorySink() }, never);
+    const { outputs } = await mergeBlocks({ sources, openSink: () => new MemoryPartSink() }, never);
     return outputs[0]!.sink.build();
   };
   const parts = [segments.slice(0, 10), segments.slice(10)];

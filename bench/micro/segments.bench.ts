@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { buildSegment, MemorySink, mergeBlocks } from "@hearth/block";
+import { buildSegment, MemoryPartSink, mergeBlocks } from "@hearth/block";
 import { buildMergedSegment, readBlockMeta } from "@hearth/block/testing";
 import { Arena } from "@hearth/columns";
 import { bench, group } from "mitata";
@@ -46,7 +46,7 @@ function registerStages(batches: readonly Uint8Array[], perSegment: number, kind
   const blocks = segments.map(blockOf);
   const sources = segments.map(sourceOf);
   bench(`${kind}: build`, build);
-  bench(`${kind}: merge`, () => mergeBlocks({ sources, openSink: () => new MemorySink() }, never));
+  bench(`${kind}: merge`, () => mergeBlocks({ sources, openSink: () => new MemoryPartSink() }, never));
   bench(`${kind}: flame graph`, () => runQuery(TREE, blocks, depsOf(blocks, 0)));
 }
 

@@ -1,4 +1,4 @@
-import { type BlockMeta, BlockWriter, MemorySink, kindOfLevel } from "@hearth/block";
+import { type BlockMeta, BlockWriter, MemoryPartSink, kindOfLevel } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import type { InvokeResponse } from "@hearth/proto/hearth/query/v1";
 import { systemClock, TimeSlicer } from "@hearth/runtime";
@@ -96,7 +96,7 @@ export function summedBlocks({ blocks, profiles }: { blocks: number; profiles: n
     const merger = new ProfileMerger();
     for (const each of encoded.slice(number * profiles, (number + 1) * profiles))
       merger.add(decodeProfileColumns(each));
-    const sink = new MemorySink();
+    const sink = new MemoryPartSink();
     const identity = { tenant: "anonymous", shard: 1, kind: kindOfLevel(2), createdBy: "" };
     const writer = new BlockWriter(identity, sink);
     writer.addDataset("anonymous", program.service, merger.build());

@@ -13,7 +13,7 @@ import {
   type DatasetMeta,
   decodeProfiles,
   encodeBlockMeta,
-  MemorySink,
+  MemoryPartSink,
   type Section,
 } from "@hearth/block";
 import { blockObjectKey } from "@hearth/object-store";
@@ -43,7 +43,7 @@ export class RepeatedBlock {
     identity: Pick<BlockMeta, "tenant" | "kind">,
     datasets: Iterable<readonly [service: string, ProfileColumns]>,
   ) {
-    const sink = new MemorySink();
+    const sink = new MemoryPartSink();
     const writer = new BlockWriter({ ...identity, shard: 1, createdBy: "" }, sink);
     for (const [service, columns] of datasets) writer.addDataset(identity.tenant, service, columns);
     this.#meta = writer.finish("original");

@@ -32,7 +32,7 @@ import { encodeSubsampleSections, PageSampler } from "./subsamples/write-subsamp
 import { encodeMinutes } from "./sums/summed-section.ts";
 import { encodeSymbolSections } from "./arrange-symbols.ts";
 import { sequence } from "./subsamples/retained-samples.ts";
-import { isShortLived } from "./block-kind.ts";
+import { isShortLived, kindOfLevel } from "./block-kind.ts";
 
 /** Smaller datasets are quick to read, so they get no subsamples and no sums per minute. */
 const DOWNSAMPLED_FROM = { values: 2 ** 14, rows: 512 };
@@ -47,6 +47,9 @@ const PADDING = new Uint8Array(ALIGNMENT);
  * included, because they are only known once all datasets have been written.
  */
 export interface BlockIdentity extends Pick<BlockMeta, "tenant" | "shard" | "kind" | "createdBy"> {}
+
+/** The same with the kind as its stored number, for scripts that generate buckets. */
+type StoredIdentity = Omit<BlockIdentity, "kind"> & { readonly level: number };
 
 export interface BlockWriterOptions {
   /** The sizes from which a dataset gets subsamples and sums of minutes. Only tests change them. */
@@ -91,8 +94,10 @@ export class BlockWriter {
   #sizeBytes = 0;
 
   /** @param sink - must be empty. */
-  constructor(identity: BlockIdentity, sink: ByteSink, options: BlockWriterOptions = {}) {
-    this.#identity = identity;
+  constructor(identity: BlockIdentity | StoredIdentity, sink: ByteSink, options: BlockWriterOptions = {}) {
+    const { tenant, shard, createdBy } = identity;
+    const kind = "kind" in identity ? identity.kind : kindOfLevel(identity.level);
+    this.#identity = { tenant, shard, kind, createdBy };
     this.#sink = sink;
     this.#options = options;
   }

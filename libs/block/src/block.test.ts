@@ -10,7 +10,7 @@ import {
   buildSegment,
   decodeBlockMeta,
   encodeBlockMeta,
-  MemorySink,
+  MemoryPartSink,
   SEGMENT,
 } from "./index.ts";
 import { readBlockMeta } from "../test/support/read-block-meta.ts";
@@ -52,7 +52,7 @@ const row = {
 
 /** Builds a block in which each of the given datasets belongs to a different tenant. */
 function blockOf(datasets: readonly ProfileColumns[]): { bytes: Uint8Array; meta: BlockMeta } {
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const writer = new BlockWriter(IDENTITY, sink);
   for (const [i, columns] of datasets.entries()) writer.addDataset(`tenant-${i}`, "shop", columns);
   const meta = writer.finish(ID);

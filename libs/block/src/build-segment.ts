@@ -9,7 +9,7 @@ import { BlockWriter } from "./block-writer.ts";
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { BLOCK_FORMATS } from "./format-versions.ts";
 import { indexedLabelSets, segmentNamesProblem } from "./indexed-labels.ts";
-import { MemorySink } from "./byte-sink.ts";
+import { MemoryPartSink } from "./byte-sink.ts";
 import { splitAtGaps } from "./split-at-gaps.ts";
 import { SEGMENT } from "./block-kind.ts";
 
@@ -57,7 +57,7 @@ export interface BuiltSegment {
  */
 export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): BuiltSegment {
   const { id, shard, createdBy, maxFormatVersion = BLOCK_FORMATS.newest } = input;
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const writer = new BlockWriter({ tenant: "", shard, kind: SEGMENT, createdBy }, sink, { maxFormatVersion });
   const failures: { dataset: number; message: string }[] = [];
   for (const [index, dataset] of input.datasets.entries()) {

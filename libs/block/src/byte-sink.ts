@@ -8,7 +8,8 @@ export interface ByteSink {
   write(bytes: Uint8Array): void;
 }
 
-export class MemorySink implements ByteSink {
+/** Keeps the parts of a block in memory, until `build` joins them. */
+export class MemoryPartSink implements ByteSink {
   readonly #chunks: Uint8Array[] = [];
   #sizeBytes = 0;
 

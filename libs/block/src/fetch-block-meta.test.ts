@@ -1,7 +1,7 @@
 import { ProfileMerger } from "@hearth/profile";
 import { buildProfileColumns } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
-import { type BlockMeta, BlockWriter, fetchBlockMeta, MemorySink, type RangeReader } from "./index.ts";
+import { type BlockMeta, BlockWriter, fetchBlockMeta, MemoryPartSink, type RangeReader } from "./index.ts";
 import { SEGMENT } from "./block-kind.ts";
 
 const { signal } = new AbortController();
@@ -9,7 +9,7 @@ const IDENTITY = { tenant: "", shard: 7, kind: SEGMENT, createdBy: "writer-0" };
 const MAX_META_BYTES = 1 << 20;
 
 function blockOf(serviceCount: number): { bytes: Uint8Array; meta: BlockMeta } {
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const writer = new BlockWriter(IDENTITY, sink);
   for (let i = 0; i < serviceCount; i++) {
     const merger = new ProfileMerger();

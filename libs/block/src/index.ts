@@ -49,7 +49,7 @@ export type {
 export { FaultySourcesError, type SourceFault } from "./merge/faulty-sources-error.ts";
 export { mergeBlocks } from "./merge/merge-blocks.ts";
 export { MergeMemory, type ServiceCounts } from "./merge/merge-memory.ts";
-export { MemorySink, type ByteSink } from "./byte-sink.ts";
+export { MemoryPartSink, type ByteSink } from "./byte-sink.ts";
 export { type PageSource, readSamplePages } from "./read-sample-pages.ts";
 export { ANY_SPAN, fetchPagesWithIds } from "./sections/ids-section.ts";
 export { decodeBatches, decodeBatchRows } from "./sections/batch-sections.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
 import { CanceledError } from "@hearth/errors";
-import { type BlockMeta, BlockWriter, MemorySink, SEGMENT } from "@hearth/block";
+import { type BlockMeta, BlockWriter, MemoryPartSink, SEGMENT } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import {
   LabelNamesReportSchema,
@@ -49,7 +49,7 @@ function store(blocks: readonly (readonly RowSketch[])[]): { metas: BlockMeta[];
   const finished = blocks.map((rows, i) => {
     const merger = new ProfileMerger();
     merger.add(buildProfileColumns(rows));
-    const sink = new MemorySink();
+    const sink = new MemoryPartSink();
     const writer = new BlockWriter({ tenant: "", shard: 1, kind: SEGMENT, createdBy: "test" }, sink);
     writer.addDataset("acme", "shop", merger.build());
     const meta = writer.finish(`block-${i}`);

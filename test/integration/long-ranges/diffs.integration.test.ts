@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 
-import { BlockWriter, MemorySink, rollupPeriodOf, kindOfLevel } from "@hearth/block";
+import { BlockWriter, MemoryPartSink, rollupPeriodOf, kindOfLevel } from "@hearth/block";
 import { measurementsOf, readProfileFile } from "@hearth/formats";
 import { ProfileMerger } from "@hearth/profile";
 import type { FlameGraphDiff } from "@hearth/proto/querier/v1";
@@ -84,7 +84,7 @@ function blockOf(file: string, profileCount: number): StoredBlock {
       value: { low: Float64Array.from(values), high: undefined },
     },
   };
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const writer = new BlockWriter({ tenant: "acme", shard: 1, kind: kindOfLevel(2), createdBy: "" }, sink);
   writer.addDataset("acme", "shop", ProfileMerger.merge([columns]));
   return { meta: writer.finish(blockId(1)), bytes: sink.build() };

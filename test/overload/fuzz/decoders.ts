@@ -17,7 +17,7 @@ import {
   decodeSymbols,
   fetchPagesWithIds,
   fetchSections,
-  MemorySink,
+  MemoryPartSink,
   pageOfRetainedSamples,
   type DatasetMeta,
   type SectionKind,
@@ -204,7 +204,7 @@ function namedDecoders(
 
 /** Builds a block with a single dataset that contains every kind of section. */
 function settledBlock(profile: ReturnType<typeof profileColumns>): Uint8Array {
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const identity = { tenant: "acme", shard: 1, kind: kindOfLevel(2), createdBy: "" };
   const writer = new BlockWriter(identity, sink, { downsampledFrom: { values: 0, rows: 0 } });
   const merger = new ProfileMerger();

@@ -12,7 +12,7 @@ import {
 } from "../../test/support/merge-fixture.ts";
 import {
   type FaultySourcesError,
-  MemorySink,
+  MemoryPartSink,
   mergeBlocks,
   type MergeSource,
   type RangeReader,
@@ -33,7 +33,7 @@ const blocks = [1, 2, 3].map((number) => segmentOf(placed, number));
 const [first, second, third] = blocks as [StoredBlock, StoredBlock, StoredBlock];
 
 const merging = (sources: readonly MergeSource[], signal = never): Promise<unknown> =>
-  mergeBlocks({ sources, openSink: () => new MemorySink() }, signal);
+  mergeBlocks({ sources, openSink: () => new MemoryPartSink() }, signal);
 
 const failing = ({ meta }: StoredBlock, error: Error): MergeSource => ({
   meta,
@@ -143,7 +143,7 @@ describe("a merge", () => {
         return readerOf(first.bytes).read(offset, length, signal);
       },
     };
-    const input = { sources: [{ meta: first.meta, reader }], openSink: () => new MemorySink() };
+    const input = { sources: [{ meta: first.meta, reader }], openSink: () => new MemoryPartSink() };
     const { bytesRead } = await mergeBlocks(input, never);
     expect(reads).toEqual([bytesRead]);
   });

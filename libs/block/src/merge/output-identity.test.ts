@@ -3,7 +3,7 @@ import { ulidTimeMs } from "@hearth/runtime";
 import { goldenRows } from "../../test/support/golden-rows.ts";
 import { blockId, never, segmentOf, sourceOf, type StoredBlock } from "../../test/support/merge-fixture.ts";
 import { readBlockMeta } from "../../test/support/read-block-meta.ts";
-import { MemorySink, mergeBlocks, SegmentSet } from "../index.ts";
+import { MemoryPartSink, mergeBlocks, SegmentSet } from "../index.ts";
 
 function segment(number: number, ...tenants: string[]): StoredBlock {
   const row = { ...goldenRows["acme"]![0]!, id: number };
@@ -16,7 +16,7 @@ function segment(number: number, ...tenants: string[]): StoredBlock {
 
 /** Like the index, the returned metadata has no lineage. */
 async function merge(blocks: StoredBlock[], token?: number): Promise<StoredBlock[]> {
-  const input = { sources: blocks.map(sourceOf), openSink: () => new MemorySink() };
+  const input = { sources: blocks.map(sourceOf), openSink: () => new MemoryPartSink() };
   const { outputs } = await mergeBlocks({ ...input, ...(token !== undefined && { token }) }, never);
   return outputs.map(({ meta, sink }) => ({
     meta: { ...meta, origin: { sources: [], outputCount: 0 } },

@@ -8,7 +8,7 @@ import fc from "fast-check";
 import { parquetMetadata, parquetReadObjects } from "hyparquet";
 import { blockId, never, readerOf } from "../../test/support/merge-fixture.ts";
 import { DATASET_SECTIONS, decodeDataset } from "../merge/source-reader.ts";
-import { BlockWriter, fetchSections, MemorySink, readSamplePages, type PageSource } from "../index.ts";
+import { BlockWriter, fetchSections, MemoryPartSink, readSamplePages, type PageSource } from "../index.ts";
 import { decodeProfiles, encodeProfiles } from "./profiles-section.ts";
 import { kindOfLevel } from "../block-kind.ts";
 
@@ -32,7 +32,7 @@ async function store(
   columns: ProfileColumns,
   pageValues = 1_000,
 ): Promise<PageSource & { bytes: Uint8Array }> {
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const writer = new BlockWriter({ tenant: "acme", shard: 1, kind: kindOfLevel(1), createdBy: "" }, sink, {
     pageValues,
   });

@@ -18,7 +18,7 @@ import {
   type StoredBlock,
 } from "../support/merge-fixture.ts";
 import { readDataset } from "../support/read-dataset.ts";
-import { buildSegment, MemorySink, mergeBlocks } from "../../src/index.ts";
+import { buildSegment, MemoryPartSink, mergeBlocks } from "../../src/index.ts";
 import { readBlockMeta } from "../support/read-block-meta.ts";
 import { kindOfLevel } from "../../src/block-kind.ts";
 
@@ -96,7 +96,7 @@ describe("mergeBlocks", () => {
       const { bytes } = buildSegment({ id: blockId(number), shard: 7, createdBy: "", datasets });
       return { meta: readBlockMeta(bytes), bytes };
     });
-    const input = { sources: segments.map(sourceOf), openSink: () => new MemorySink() };
+    const input = { sources: segments.map(sourceOf), openSink: () => new MemoryPartSink() };
     const { outputs } = await mergeBlocks(input, never);
     expect(await rowsOf(outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() })))).toEqual(
       rows.map((row) => rowText({ tenant: "acme", service: "shop", row })),
@@ -112,7 +112,7 @@ describe("mergeBlocks", () => {
           const segments = segmentsOf(split);
           const expected = (await merge(segments)).blocks;
           const sources = order.map((index) => sourceOf(segments[index]!));
-          const input = { sources, openSink: () => new MemorySink(), maxReads: 1, pageValues };
+          const input = { sources, openSink: () => new MemoryPartSink(), maxReads: 1, pageValues };
           const { outputs } = await mergeBlocks(input, never);
           expect(outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() }))).toEqual(expected);
         },

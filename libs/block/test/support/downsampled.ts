@@ -9,7 +9,7 @@ import {
   decodeSymbols,
   fetchRetainedSamples,
   fetchSections,
-  MemorySink,
+  MemoryPartSink,
   pageOfRetainedSamples,
   rollUp,
   type RollupPeriod,
@@ -19,7 +19,6 @@ import {
 } from "../../src/index.ts";
 import { blockId, never, readerOf, sourceOf, type StoredBlock } from "./merge-fixture.ts";
 import { readDataset } from "./read-dataset.ts";
-import { kindOfLevel } from "../../src/block-kind.ts";
 
 /** Writes a block that gets subsamples and minutes however small it is, unless it `isOld`. */
 export function downsampledBlock(
@@ -27,9 +26,9 @@ export function downsampledBlock(
   number: number,
   { tenant = "acme", level = 1, shard = 1, isOld = false, pageValues = 1024 } = {},
 ): StoredBlock {
-  const [sink, least] = [new MemorySink(), isOld ? Infinity : 0];
+  const [sink, least] = [new MemoryPartSink(), isOld ? Infinity : 0];
   const options = { pageValues, downsampledFrom: { values: least, rows: least } };
-  const writer = new BlockWriter({ tenant, shard, kind: kindOfLevel(level), createdBy: "" }, sink, options);
+  const writer = new BlockWriter({ tenant, shard, level, createdBy: "" }, sink, options);
   for (const [service, own] of Map.groupBy(rows, ({ labels }) => labels["service_name"]!))
     writer.addDataset(tenant, service, ProfileMerger.merge([buildProfileColumns(own)]));
   return { meta: writer.finish(blockId(number)), bytes: sink.build() };
@@ -42,7 +41,7 @@ export async function rollupOf(
 ): Promise<StoredBlock | undefined> {
   const entropy = Buffer.from(String(period.startMs).padStart(10).slice(0, 10));
   const input = { sources: blocks.map(sourceOf), period, entropy, memoryBytes };
-  const rollup = await rollUp({ ...input, openSink: () => new MemorySink() }, never);
+  const rollup = await rollUp({ ...input, openSink: () => new MemoryPartSink() }, never);
   return rollup && { meta: rollup.meta, bytes: rollup.sink.build() };
 }
 

@@ -3,7 +3,7 @@ import { buildProfileColumns, sketchRows, type RowSketch } from "@hearth/testing
 import {
   type BlockMeta,
   BlockWriter,
-  MemorySink,
+  MemoryPartSink,
   mergeBlocks,
   type MergeDeletions,
   type MergeSource,
@@ -41,7 +41,7 @@ const IDENTITY = { tenant: "", shard: 7, kind: SEGMENT, createdBy: "writer-0" };
  */
 export function segmentOf(placed: readonly PlacedRow[], number: number): StoredBlock {
   if (placed.length === 0) return emptySegment(number);
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const writer = new BlockWriter(IDENTITY, sink, { pageValues });
   for (const rows of Map.groupBy(placed, ({ tenant, service }) => `${tenant}/${service}`).values()) {
     const columns = buildProfileColumns(rows.map(({ row }) => row));
@@ -58,7 +58,7 @@ export function blockOf(
   columns: ProfileColumns,
   number: number,
 ): StoredBlock {
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const writer = new BlockWriter(IDENTITY, sink);
   writer.addDataset(tenant, service, sorted(columns));
   const meta = writer.finish(blockId(number));
@@ -99,7 +99,7 @@ export async function merge(
   deletions?: MergeDeletions,
   outputLevel = 0,
 ): Promise<Merged> {
-  const openSink = (): MemorySink => new MemorySink();
+  const openSink = (): MemoryPartSink => new MemoryPartSink();
   const input = {
     sources: blocks.map(sourceOf),
     openSink,

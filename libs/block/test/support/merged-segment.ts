@@ -1,6 +1,6 @@
 import { Arena } from "@hearth/columns";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
-import { BlockWriter, MemorySink, type SegmentInput } from "../../src/index.ts";
+import { BlockWriter, MemoryPartSink, type SegmentInput } from "../../src/index.ts";
 import { SEGMENT } from "../../src/block-kind.ts";
 
 /** Like `buildSegment`, but merges the batches of every dataset, however few they are. */
@@ -8,7 +8,7 @@ export function buildMergedSegment(
   { id, shard, createdBy, datasets }: SegmentInput,
   arena: Arena = new Arena(),
 ): { bytes: Uint8Array } {
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const writer = new BlockWriter({ tenant: "", shard, kind: SEGMENT, createdBy }, sink);
   for (const { tenant, service, batches } of datasets) {
     arena.reset();

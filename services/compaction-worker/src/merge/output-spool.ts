@@ -1,7 +1,7 @@
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
-import { MemorySink, type ByteSink } from "@hearth/block";
+import { MemoryPartSink, type ByteSink } from "@hearth/block";
 import { invariant } from "@hearth/errors";
 
 import type { Content } from "./merger.ts";
@@ -71,7 +71,7 @@ interface SpoolSpace {
  */
 export class SpooledOutput implements ByteSink, Disposable {
   readonly #space: SpoolSpace;
-  #memory: MemorySink | undefined = new MemorySink();
+  #memory: MemoryPartSink | undefined = new MemoryPartSink();
   #usedBytes = 0;
   #path = "";
   #handle: number | undefined;

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { BlockWriter, MemorySink, type SectionKind, kindOfLevel } from "@hearth/block";
+import { BlockWriter, MemoryPartSink, type SectionKind, kindOfLevel } from "@hearth/block";
 import { decodeProfileColumns } from "@hearth/profile";
 import {
   type Report,
@@ -44,7 +44,7 @@ function blockOf({ hasSpans = true, profiles = 8 } = {}): StoredBlock {
   const column = (first: number, width: number): Uint8Array =>
     new Uint8Array(Buffer.concat(Array.from({ length: 2 * profiles }, (_, i) => idOf(first + i, width))));
   const samples = { ...columns.samples, ...(hasSpans && { spanId: column(1, 8), traceId: column(101, 16) }) };
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const options = { pageValues: 2, downsampledFrom: { values: 0, rows: 0 } };
   const writer = new BlockWriter(
     { tenant: "acme", shard: 1, kind: kindOfLevel(1), createdBy: "" },

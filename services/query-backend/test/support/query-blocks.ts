@@ -4,7 +4,7 @@ import {
   BlockWriter,
   buildSegment,
   decodeBlockMeta,
-  MemorySink,
+  MemoryPartSink,
   mergeBlocks,
   type SectionKind,
   SEGMENT,
@@ -33,7 +33,7 @@ export interface StoredBlock {
 
 /** Builds a segment of merged datasets that stores `rows` under the tenant "acme". */
 export function segment(rows: readonly RowSketch[], number: number): StoredBlock {
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const writer = new BlockWriter({ tenant: "", shard: 1, kind: SEGMENT, createdBy: "test" }, sink);
   const services = Map.groupBy(rows, ({ labels }) => labels["service_name"]!);
   for (const [service, ofService] of services) {
@@ -81,7 +81,7 @@ export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0
     meta,
     reader: { read: async (offset: number, length: number) => bytes.slice(offset, offset + length) },
   }));
-  const openSink = (): MemorySink => new MemorySink();
+  const openSink = (): MemoryPartSink => new MemoryPartSink();
   const { outputs } = await mergeBlocks(
     { sources, openSink, targetKind: targetKindOfLevel(outputLevel) },
     never,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { type BlockMeta, BlockWriter, MemorySink, SEGMENT } from "@hearth/block";
+import { type BlockMeta, BlockWriter, MemoryPartSink, SEGMENT } from "@hearth/block";
 import { compileDeletion, type CompiledDeletion, type DataDeletion } from "@hearth/block/deletions";
 import { exactToBigInt } from "@hearth/columns";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
@@ -68,7 +68,7 @@ interface Stored {
 function blockOf(rows: readonly RowSketch[]): Stored {
   const merger = new ProfileMerger();
   merger.add(buildProfileColumns(rows));
-  const sink = new MemorySink();
+  const sink = new MemoryPartSink();
   const writer = new BlockWriter({ tenant: "", shard: 1, kind: SEGMENT, createdBy: "test" }, sink);
   writer.addDataset("acme", "shop", merger.build());
   return { meta: writer.finish("block"), bytes: sink.build() };

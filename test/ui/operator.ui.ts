@@ -65,15 +65,19 @@ browserTest("the nodes are listed while the metastore has no leader", async (ui)
 });
 
 const node = (serverId: string, state: string, suffrage: string) => ({
-  ...{ serverId, state, suffrage, address: serverId, leaderId: "a:9099", term: 5, version: "0.1.0" },
-  ...{
-    commitIndex: 101,
-    appliedIndex: 102,
-    lastIndex: 103,
-    revision: "abc",
-    peers: [],
-    stats: [["snapshot", "77"]],
-  },
+  serverId,
+  state,
+  suffrage,
+  address: serverId,
+  leaderId: "a:9099",
+  term: 5,
+  version: "0.1.0",
+  commitIndex: 101,
+  appliedIndex: 102,
+  lastIndex: 103,
+  revision: "abc",
+  peers: [],
+  stats: [["snapshot", "77"]],
 });
 const block = {
   block: "01J2VJQPYDC160REPAD2VN88XN",

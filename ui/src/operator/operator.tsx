@@ -125,7 +125,7 @@ function contentOf(page: OperatorPage): [title: string, content: VNode] {
       return ["Deletions", <TenantDeletions />];
     case "forbidden":
       return ["You may not do this", <Forbidden {...page} />];
-    case "sign-in":
+    default:
       return ["Sign in", <SignIn {...page} />];
   }
 }

@@ -50,6 +50,14 @@ describe("CorruptBlocks", () => {
     expect(blocks.list()).toEqual([]);
   });
 
+  it("stays without a tenant that was deleted during the lookup of its block", async () => {
+    const { blocks, meet } = corruptBlocks();
+    const met = meet();
+    blocks.forget("acme");
+    await met;
+    expect(blocks.list()).toEqual([]);
+  });
+
   it.each([
     { name: "has left the index", registered: [], want: 0 },
     { name: "is still registered", registered: [whole], want: 1 },

@@ -69,6 +69,8 @@ export class CorruptBlocks {
     const block = { ...found, firstMetMs: nowMs, lastMetMs: nowMs };
     this.#blocks.set(found.meta.id, block);
     const meta = await this.#wholeMeta(found.meta, signal);
+    // The block's tenant may have been deleted meanwhile, and must not be listed again.
+    if (!this.#blocks.has(found.meta.id)) return;
     this.#blocks.set(found.meta.id, { ...block, meta });
     this.#log({ ...block, meta });
   }

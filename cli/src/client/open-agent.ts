@@ -1,7 +1,7 @@
 import { Agent, fetch } from "undici";
 import type { Fetch } from "./server-api.ts";
 
-/** An exact query may take longer than the default of five minutes. */
+/** An exact query (one that reads all samples) may take longer than undici's five minutes. */
 const RESPONSE_TIMEOUT_MS = 3_600_000;
 
 /** Returns a `fetch` with the given TLS settings. Disposing of `resources` closes its sockets. */

@@ -66,6 +66,7 @@ export class ServerApi implements ApiClient {
   readonly address: ServerAddress;
   readonly warnings = new Set<string>();
   readonly estimates: EstimateWarning[] = [];
+  /** Whether to ask for exact results, rather than estimates from a subset of the samples. */
   isExact = false;
   /** If this is set, the server is asked for its query plans, which are collected here. */
   explanations: ExplainedCall[] | undefined;

@@ -61,8 +61,9 @@ export async function uploadProfile(
 
 /**
  * Returns the time that all attempts of an upload state. Unless the file has timestamps of its own,
- * a random fraction of a millisecond identifies the upload. A retry then counts once even after a
- * lost response, and two equal files count twice.
+ * a random fraction of a millisecond identifies the upload. Equal profiles with the same time count
+ * as duplicates. So a retry counts once even after a lost response, but two uploads of equal files
+ * count twice.
  */
 function uploadNanos(timeMs: number, format = ""): bigint {
   const hasClock = ["jfr", "perf", "cpuprofile"].includes(format);

@@ -109,8 +109,8 @@ export async function showVerdict(
 
 async function check(names: readonly string[], flags: Flags, context: Context): Promise<CheckReport> {
   const { aWork, bWork, maxIncrease, minShare, noise } = flags;
-  const kinds = [aWork, bWork].map((work) => work && Number.isNaN(Number(work)));
-  if (kinds[0] !== kinds[1])
+  const isFile = [aWork, bWork].map((work) => work && Number.isNaN(Number(work)));
+  if (isFile[0] !== isFile[1])
     throw usageError("give --a-work and --b-work together, both as numbers or both as files");
   const { a, b } = await openSides(names, flags, new Sources({ ...flags, exact: true }, context));
   const sides = { a: await withWork(a, aWork, context), b: await withWork(b, bWork, context) };

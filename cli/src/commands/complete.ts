@@ -12,7 +12,10 @@ type Table = Readonly<
 /** A shell waits for us, so we do without the names of services if the server is slow. */
 const SERVER_WAIT_MS = 1000;
 
-/** Returns the command that prints a completion script, and that the script calls after `--`. */
+/**
+ * Returns the command `complete`. `hearth complete bash` prints a completion script, and that
+ * script calls `hearth complete -- <words>` to get the candidates.
+ */
 export function completionOf(table: Table): Command {
   const printScript = defineCommand({
     description: "Prints the script with which a shell completes commands, flags, services and files.",
@@ -54,6 +57,7 @@ async function complete(words: readonly string[], table: Table, context: Context
         : (add: Complete) => choices.forEach((each) => add(each, ""));
       if (!hidden) command.option(long.slice(2), description, required ? values : undefined);
     }
+    // We tell from an argument's name what it takes. `a` and `b` are the sides of a comparison.
     const services =
       takes(parser, /source|service|^[ab]$/u) && !/^[-./~]/u.test(word) ? await fetchServices(context) : [];
     const candidates = (add: Complete): void => {

@@ -16,6 +16,7 @@ const ENDPOINTS: Readonly<Record<string, { readonly path: string; readonly isTim
 };
 
 const DEFAULT_SECONDS = 10;
+/** How much longer than the recording we wait for the response. */
 const GRACE_MS = 30_000;
 const MAX_BYTES = 256 * 2 ** 20;
 
@@ -37,7 +38,8 @@ export const run = defineCommand<RecordingFlags & { seconds?: number }>({
   ],
   async run([address = ""], flags, context) {
     const url = urlOf(address, flags);
-    // Go calls both of these types `delay`, and a file with only that name doesn't say which it is.
+    // Go names the sample type `delay` in both mutex and block profiles, so we select it by that
+    // name.
     const type = flags.type === "mutex" || flags.type === "block" ? "delay" : flags.type;
     const recordings = new Recordings({ ...flags, ...(type && { type }) }, context);
     const seconds = Number(url.searchParams.get("seconds") ?? 0);

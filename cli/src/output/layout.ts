@@ -14,11 +14,15 @@ import stringWidth from "string-width";
 import wrapAnsi from "wrap-ansi";
 
 export interface Screen {
-  /** Undefined if the output is not a terminal. It then has no bars, and nothing is cut. */
+  /**
+   * The width in columns. Undefined if the output is not a terminal, in which case tables get no
+   * bar charts and no text is cut.
+   */
   readonly width: number | undefined;
   readonly hasColor: boolean;
 }
 
+/** The color of each tone: a cost that rose, a cost that fell, and text of little importance. */
 const COLORS = { more: "red", less: "green", quiet: "dim" } as const;
 const GAP = "  ";
 const BAR_WIDTH = 8;

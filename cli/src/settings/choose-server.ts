@@ -27,7 +27,10 @@ export interface ServerCriteria {
   readonly withoutFile: DataLocations;
   /** The same with the configuration file applied, or undefined if the command cannot load it. */
   readonly withFile: DataLocations | undefined;
-  /** Whether the default bucket exists in the working directory. */
+  /**
+   * Whether the default bucket exists in the working directory. If so, and if nothing else selects
+   * a server, only servers that run in this directory are considered.
+   */
   readonly hasOwnData: boolean;
 }
 

@@ -8,7 +8,9 @@ import { commandSchemas, type CommandSchemas } from "./command-settings.ts";
 import { readSettings } from "./read-settings.ts";
 
 export interface ServerLookup<S extends CommandSchemas> {
-  /** The command's own settings, from its flags and environment but without a file. */
+  /**
+   * The command's own settings, from its flags and environment but without a configuration file.
+   */
   readonly given: AllSettings<S>;
   readonly server: RunningServer | undefined;
 }
@@ -125,7 +127,7 @@ function readCriteria<S extends CommandSchemas>(
   return { given, criteria: { pid, workingDirectory, configFile, withoutFile, withFile, hasOwnData } };
 }
 
-/** Reads settings for a command line that does not ask for a text such as `-version`. */
+/** Reads settings for a command line without flags such as `-version`, which only print a text. */
 function settingsOf<S extends CommandSchemas>(
   schemas: S,
   from: Parameters<typeof readSettings>[1],

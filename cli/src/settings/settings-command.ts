@@ -55,7 +55,7 @@ async function runWithSettings<S extends CommandSchemas>(
   { host, ...invocation }: Invocation,
 ): Promise<number> {
   const argv = invocation.argv.filter((argument) => !/^--?json$/u.test(argument));
-  const outcome = asksForText(argv) ? readSettings(schemas, { argv, env: host.env }) : undefined;
+  const outcome = asksForServerInfo(argv) ? readSettings(schemas, { argv, env: host.env }) : undefined;
   if (outcome?.type === "print") {
     host.stdout.write(outcome.text);
     return EXIT.success;
@@ -81,7 +81,7 @@ function optionOf({ flag, kind, doc, ...field }: Setting<unknown>): Option {
   );
 }
 
-function asksForText(argv: readonly string[]): boolean {
+function asksForServerInfo(argv: readonly string[]): boolean {
   return argv.some((argument) => /^--?(?:help-all|modules|version)(?:=|$)/u.test(argument));
 }
 

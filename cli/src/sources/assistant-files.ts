@@ -19,10 +19,10 @@ export async function readUntrustedPath(name: string, path: string): Promise<Loc
 async function readProfile(path: string): Promise<LocalFile> {
   // A link could give any file the extension of a profile.
   const realPath = await realpath(path).catch(() => path);
-  // Standard input carries the protocol, so it cannot be a profile.
+  // Standard input carries the MCP messages, so it is not offered as a source of profiles.
   const file = await readLocalFile(realPath, undefined).catch((error: unknown) => {
     if (error instanceof UsageError) throw error;
-    // Parsers quote their input, in too many ways to filter.
+    // Drop the error, because parsers quote their input, in too many ways to filter.
     return undefined;
   });
   if (!file || !hasProfileSignatureOrExtension(file)) {
@@ -36,7 +36,10 @@ async function readProfile(path: string): Promise<LocalFile> {
   return { ...file, path, content: { ...file.content, warnings: note(warnings), losses: note(losses) } };
 }
 
-/** Formats without a signature match other files by accident, as in the line `password 1234`. */
+/**
+ * A format without a signature (content that identifies it) can match other files by accident. For
+ * example, the line `password 1234` is a valid folded stack.
+ */
 function hasProfileSignatureOrExtension({ path, content: { format } }: LocalFile): boolean {
   const extension = path.replace(/\.gz$/u, "").split(".").at(-1)!;
   return FORMATS[format].isDetected === "always" || formatNamed(extension) === format;

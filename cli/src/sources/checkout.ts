@@ -1,7 +1,7 @@
 /*
  * Reads source code from a Git checkout. Whoever sends a profile chooses its file names, and our
  * output may end up in a public log. A name therefore only selects one of the source files that Git
- * tracks, and we read that file only if no link leads to it.
+ * tracks, and we read that file only if no symbolic link leads to it.
  */
 import { execFile } from "node:child_process";
 import { constants, open, realpath } from "node:fs/promises";
@@ -110,7 +110,7 @@ export async function printSource(
         ...(note ? [note] : []),
         ...formatRows(rows, version.functionTotal),
       ];
-      // This removes escape sequences, which a tracked file may contain too.
+      // `terminal.lines` removes escape sequences, which a tracked file may contain too.
       terminal.lines.write(`${output.join("\n")}\n`);
     } catch (error) {
       if (!(error instanceof FailedPreconditionError)) throw error;

@@ -31,7 +31,8 @@ export async function findFiles(name: string, path: string): Promise<string[] | 
     /^(?:\.{0,2}[/\\]|[A-Z]:\\)|\/$|\.(?:gz|txt|json|out)$/u.test(name) || PROFILE_NAME.test(name);
   if (!stats && isPath) throw new UsageError(`there is no file ${name}`);
   if (!stats) return undefined;
-  // The binary or the source folder of a service often has the service's name.
+  // The binary or the source folder of a service often has the service's name. So a bare name still
+  // means the service if it is an executable (mode 0o100), or a folder without profiles.
   if (!stats.isDirectory())
     return isPath || /[./]/u.test(name) || (stats.mode & 0o100) === 0 ? [path] : undefined;
   const names = (await readdir(path)).filter((each) => PROFILE_NAME.test(each)).sort(compareNames);
@@ -76,7 +77,7 @@ export async function parseFile(path: string, file: File, format?: FileFormat): 
   }
 }
 
-/** Parses a file on disk, together with the output of `go test` or `exec` that is beside it. */
+/** Parses a file on disk, and the output of `go test` or `hearth exec` that is saved beside it. */
 export async function readLocalFile(
   path: string,
   stdin: NodeJS.ReadableStream | undefined,

@@ -1,4 +1,4 @@
-/** Shows, saves or uploads the profiles that `exec` and `record` have recorded. */
+/** Shows, saves or uploads the profiles that the commands `exec` and `record` have recorded. */
 import { existsSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { extname, join } from "node:path";
@@ -125,21 +125,21 @@ export class Recordings {
     const extension = extname(file.name);
     const isFolder =
       /[/\\]$/u.test(output) || statSync(pathOf(output), { throwIfNoEntry: false })?.isDirectory();
-    const typed = isFolder ? this.#nextRun(output, extension) : output;
+    const path = isFolder ? this.#nextRun(output, extension) : output;
     // The profiler's own file has all of its types and labels, so we convert only if we must.
-    const isNative = extension === ".pprof" ? formatOfPath(typed) === "pprof" : typed.endsWith(extension);
-    if (!isNative && /\.(?:jfr|cpuprofile)$/u.test(typed))
-      terminal.warn(`${typed} is written as pprof, because the recording has another format`);
+    const isNative = extension === ".pprof" ? formatOfPath(path) === "pprof" : path.endsWith(extension);
+    if (!isNative && /\.(?:jfr|cpuprofile)$/u.test(path))
+      terminal.warn(`${path} is written as pprof, because the recording has another format`);
     const content = isNative
       ? await file.bytes()
-      : await encodeProfile(source, formatOfPath(typed), typed.endsWith(".gz"));
-    await saveFile(pathOf(typed), content, host.pid);
-    const beside = `${pathOf(typed)}.txt`;
+      : await encodeProfile(source, formatOfPath(path), path.endsWith(".gz"));
+    await saveFile(pathOf(path), content, host.pid);
+    const beside = `${pathOf(path)}.txt`;
     if (notes !== "") await saveFile(beside, Buffer.from(notes), host.pid);
     // The notes of an earlier run must not be taken for those of this profile.
     else await rm(beside, { force: true });
-    this.#saved.push(typed);
-    terminal.note(`Saved ${typed}.`);
+    this.#saved.push(path);
+    terminal.note(`Saved ${path}.`);
   }
 
   #nextRun(folder: string, extension: string): string {
@@ -157,7 +157,9 @@ function coverageOf(
   if (!coverage) return undefined;
   const cpu = content.profiles.find(({ type }) => type === "cpu");
   const { runNanos, lostCount } = coverage;
-  // `runNanos` leaves out a guess for the profiler's start, which may be too high for a short run.
+  // A wall-clock profile can exceed the run's CPU time, so we cap its total. An estimate of the
+  // profiler's startup cost was subtracted from `runNanos`, and may be too high for a short run, so
+  // the cap is at least half of `cpuNanos`.
   const maxNanos = Math.max(runNanos, cpuNanos / 2);
   const { profiledNanos = Math.min(cpu ? totalOf(cpu) : 0, maxNanos) } = coverage;
   return { profiledNanos, runNanos: Math.max(profiledNanos, runNanos), lostCount };

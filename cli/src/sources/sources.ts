@@ -85,12 +85,12 @@ export class Sources {
     return (this.#server = new Server(api, api.address, NEVER_ABORTED));
   }
 
-  /** @param own - replaces the command's times. */
+  /** @param own - is used instead of the flags `--from` and `--to`. */
   range(own: Pick<SourceFlags, "from" | "to"> = this.#flags): TimeRange {
     return asUsage(() => parsePeriod(own, this.#nowMs));
   }
 
-  /** @param own - replaces the command's type or times. */
+  /** @param own - overrides the flags `--type`, `--from` and `--to`. */
   async open(name: string, own: Pick<SourceFlags, "type" | "from" | "to"> = {}): Promise<Source> {
     const { type, ...period } = { ...this.#flags, ...own };
     const { host, pathOf, terminal } = this.#context;
@@ -118,7 +118,7 @@ export class Sources {
     );
   }
 
-  /** Suggests a command that looks at the same profiles. It leaves out the token. */
+  /** Suggests a command that looks at the same profiles. It repeats the flags, except the token. */
   suggest(purpose: string, ...words: readonly string[]): void {
     const flags = (["type", "from", "to", "url", "tenant"] as const).flatMap((name) => {
       const value = this.#flags[name];

@@ -1,7 +1,8 @@
 /*
  * An estimate is computed from only some of the samples, the retained ones. Its sampling interval
- * is the most that one of them stands for. Servers and clients share these definitions; see
- * docs/concepts/estimates.md. The file imports nothing, because the browser loads it too.
+ * is the largest value, such as an amount of CPU time, that one of them stands for. Servers and
+ * clients share these definitions; see docs/concepts/estimates.md. The file imports nothing,
+ * because the browser loads it too.
  */
 
 /** The JSON form of `hearth.v1.Estimate`, which documents the fields. */
@@ -34,8 +35,9 @@ export function errorOf(value: number, samplingInterval: number): number {
 }
 
 /**
- * Tells whether sampling alone could explain the difference of two values. The usual bound is
- * doubled, because one in twenty unchanged values may exceed it, and a graph has thousands.
+ * Tells whether the choice of retained samples alone could explain the difference of two values.
+ * The bound of `errorOf` is doubled, because one in twenty unchanged values may exceed it, and a
+ * graph has thousands.
  *
  * @param samplingInterval - 0 if the values are exact.
  */

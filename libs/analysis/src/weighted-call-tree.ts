@@ -7,7 +7,7 @@ export interface CallNodes {
   readonly names: readonly string[];
   /**
    * The source file of each name, if known. In scripting languages, the file's path determines the
-   * function's origin: own code, a library, the standard library or the runtime.
+   * function's origin: the application's own code, a library, the standard library or the runtime.
    */
   readonly files?: readonly string[];
   readonly parent: ArrayLike<number>;

@@ -16,7 +16,7 @@ export type BlockKind =
   | Kind<"daily">
   | DownsampledKind
   | RollupKind
-  /** A summary that builds before 0.1.0 stored. It only repeats other blocks. */
+  /** A summary of other blocks, which only Hearth before 0.1.0 wrote. It has no data of its own. */
   | Kind<"retired">
   /** No version of Hearth may use this number. */
   | Kind<"invalid">;
@@ -117,7 +117,8 @@ export function nextKind(kind: BlockKind): BlockKind {
 }
 
 /**
- * Returns the kind of a compaction job's outputs.
+ * Returns the kind of a compaction job's outputs. A rewrite, which only drops deleted rows, keeps
+ * the kind of its sources.
  *
  * @param job.targetKind - the kind that the job was told to produce, if any.
  */

@@ -116,8 +116,8 @@ export const OPTIONAL_SECTIONS: readonly SectionKind[] = [
 ];
 
 /**
- * Returns whether a dataset stores the batches of its pushes as they arrived. All other datasets
- * have merged symbols, and one section for each kind of column.
+ * Returns whether a dataset stores its profiles in the batches in which they were pushed, each with
+ * its own symbols. All other datasets have merged symbols, and one section for each kind of column.
  */
 export function isUnmerged(dataset: DatasetMeta): boolean {
   return hasSection(dataset, "batches");

@@ -34,7 +34,10 @@ import { encodeSymbolSections } from "./arrange-symbols.ts";
 import { sequence } from "./subsamples/retained-samples.ts";
 import { isShortLived, kindOfLevel } from "./block-kind.ts";
 
-/** Smaller datasets are quick to read, so they get no subsamples and no sums per minute. */
+/**
+ * Smaller datasets are quick to read, so they get no subsamples (random subsets of the samples, for
+ * estimates) and no sums per minute.
+ */
 const DOWNSAMPLED_FROM = { values: 2 ** 14, rows: 512 };
 /** Each subsample is this many times as coarse as the one before. */
 const SUBSAMPLE_RATIO = 8;
@@ -66,7 +69,8 @@ type DatasetHead = Pick<DatasetMeta, "tenant" | "service" | "labelSets">;
 type DatasetTables = ProfileRows & { readonly symbols: Symbols };
 
 /**
- * A dataset that is being written. `keys` number the rows across pages; see `SamplesWriter.add`.
+ * A dataset that is being written. `keys` gives each row a number that is unique across pages, by
+ * which `finish` refers to the rows that `add` has written.
  */
 export interface OpenDataset {
   /** Writes the samples of the selected rows, which refer to `series`. */

@@ -2,8 +2,8 @@ import type { Memory } from "@hearth/columns";
 import type { Symbols } from "@hearth/symbols";
 
 /**
- * Renumbers stack traces so that each is followed by all that extend it. The table then compresses
- * better, and whoever walks it finds each parent in the processor's cache.
+ * Renumbers stack traces, which form a tree, so that each is followed by all its descendants. Their
+ * table then compresses better, and whoever walks it finds each parent in the processor's cache.
  *
  * @returns the symbols, and the new number of each stack trace.
  */

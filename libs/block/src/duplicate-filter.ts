@@ -4,9 +4,13 @@ import type { RowColumns } from "@hearth/profile";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { DatasetMeta } from "./block-meta.ts";
 
-/** A key holds the milliseconds, series fingerprint, profile ID, nanoseconds and service. */
+/**
+ * A row's key is ten 32-bit words: the time in milliseconds, the series fingerprint, the profile
+ * ID, the rest of the time in nanoseconds, and the service's number.
+ */
 const KEY_WORDS = 10;
 const [SERIES_WORD, ID_WORD, REST_WORD, SERVICE_WORD] = [2, 4, 8, 9];
+/** We look for keys to forget only after at least this many have been added. */
 const MIN_FORGOTTEN_ROWS = 4096;
 
 /** How close in time the earlier and later datasets of the same service come to a dataset. */

@@ -19,7 +19,7 @@ const MAX_SEGMENT_TEXT_LENGTH = 1 << 20;
 
 /**
  * Estimates the memory that names take in one partition of the metastore's index. The metastore
- * counts a tenant's use with it, and distributors count what they are about to add.
+ * counts a tenant's use this way, and distributors count the names that they are about to add.
  */
 export const INDEX_BYTES = {
   service: (name: string): number => 512 + 2 * name.length,

@@ -30,7 +30,8 @@ export function samplesCostMs(
 }
 
 /**
- * A sampling interval is the most that one sample of downsampled data stands for. The planner
- * predicts a query's cost for each of these, which reach from 1 to beyond the largest total.
+ * Downsampled data keeps only some samples, and its sampling interval is the largest value that one
+ * of them stands for. The planner predicts a query's cost for each of these intervals. They rise
+ * from 1 to 2^53 in steps of √2.
  */
 export const SAMPLING_INTERVALS: readonly number[] = Array.from({ length: 107 }, (_, i) => 2 ** (i / 2));

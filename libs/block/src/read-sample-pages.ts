@@ -12,7 +12,10 @@ const REQUEST_BYTES = 2 << 20;
 /** Reading this many bytes of unwanted pages is cheaper than making another request. */
 const MAX_GAP_BYTES = 512 << 10;
 
-/** A merged dataset, and the means to read its pages (Parquet row groups of samples). */
+/**
+ * A dataset that compaction has written, and the means to read its pages (Parquet row groups of
+ * samples).
+ */
 export interface PageSource extends PagedDataset {
   /** The block ID, used in error messages. */
   readonly block: string;
@@ -35,7 +38,7 @@ interface WantedPage {
 
 /**
  * Yields the pages that have selected rows. Each is only valid until the next is asked for.
- * Neighboring pages are fetched together, and one request ahead.
+ * Neighboring pages are fetched in one request, and the next request is started in advance.
  *
  * @param selected - row indexes in ascending order.
  * @throws {DataLossError} if a page is corrupt in two reads.

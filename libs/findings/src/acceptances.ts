@@ -1,7 +1,7 @@
 /*
  * With an acceptance, a user declares that a regression is fine. Acceptances are applied to
- * results, and never to stored checks. Accepting and undoing therefore take effect at once, and an
- * accepted regression is still followed until it ends.
+ * responses, and never to the stored results of comparisons. Accepting and undoing therefore take
+ * effect at once, and an accepted regression is still tracked until it ends.
  */
 import type { ChangeEvent, CheckedFinding, Release, ServiceChanges } from "./changes/change-report.ts";
 import type { Acceptance } from "./regressions/finding.ts";
@@ -15,8 +15,9 @@ interface Found {
 }
 
 /**
- * Marks a regression if one of its service's acceptances covers it. Without a release, that needs
- * an acceptance from after it began, because nobody can have meant a leak that had yet to start.
+ * Marks a regression if one of its service's acceptances covers it. If the regression did not come
+ * with a new version name, only an acceptance made after it began counts, because nobody can have
+ * meant to accept a leak that had yet to start.
  */
 export function withAcceptance<Item extends Found>(
   item: Item,
@@ -25,7 +26,7 @@ export function withAcceptance<Item extends Found>(
 ): Item {
   const { finding, timeMs } = item;
   if (!finding || !isRegression(finding)) return item;
-  // Accepting `latest` must not accept all later releases of that name.
+  // A version such as `latest` is reused, and accepting it must not accept all later releases.
   const isNamed = release && release.version !== release.previousVersion;
   const acceptance = acceptances.find(({ version, acceptedMs }) =>
     isNamed ? version === release.version : version === (finding.version ?? "") && timeMs <= acceptedMs,

@@ -1,6 +1,9 @@
 import { isPartialHeap, knownType } from "@hearth/labels/known-types";
 
-/** If a type of live heap reports too little to rule out a leak, says why, and what helps. */
+/**
+ * Some Java profilers report too little of the live heap to rule out a leak. For their profile
+ * types, returns a note that says why, and what helps.
+ */
 export function blindSpotOf(profileTypeId: string): string | undefined {
   if (!isPartialHeap(profileTypeId)) return undefined;
   if (knownType(profileTypeId)?.scaling === "interval") {

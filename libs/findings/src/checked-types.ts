@@ -1,21 +1,23 @@
 /*
  * The profile types that are checked for regressions unless a request names one. This module is
- * small, so that the query frontend's main thread can load it without the statistics.
+ * small, so that the query frontend's main thread can load it without the code for
+ * statistical tests.
  */
 import { idPattern, KNOWN_TYPES, withEquivalents, type KnownType } from "@hearth/labels/known-types";
 
 export { isWaiting } from "@hearth/analysis/usage";
 
+/** A group of profile types that measure the same thing. */
 export interface CheckedKind {
-  /** How a sentence calls the kind. */
+  /** The name for use in sentences, such as "the live heap". */
   readonly noun: string;
   /** Matches the whole IDs of the kind's profile types. */
   readonly pattern: string;
   /**
    * Every release is checked. This field says what else we look for:
-   * - `all`: steps and spikes of the totals, and lasting changes in any function.
+   * - `all`: lasting shifts and spikes in the total, and lasting changes in any function.
    * - `growth`: leaks, but only once the total has grown.
-   * - `nothing`: waiting changes with the load and with other services, so only releases count.
+   * - `nothing`: for waiting time, which also changes with the load and with other services.
    */
   readonly betweenReleases: "all" | "growth" | "nothing";
 }
@@ -31,7 +33,7 @@ export const HEAP = kind("the live heap", KNOWN_TYPES.heap, "all");
 export const CPU_TIME = kind("CPU time", KNOWN_TYPES.cpu, "all");
 export const LOCKS = kind("lock waits", KNOWN_TYPES.mutex, "nothing");
 
-/** If several kinds show one cause, the earlier one says more about it. */
+/** If one cause shows in several kinds, the kind that is listed first says more about it. */
 export const CHECKED_KINDS: readonly CheckedKind[] = [
   GOROUTINES,
   HEAP,

@@ -3,8 +3,8 @@ import type { ServiceChanges } from "./changes/change-report.ts";
 type Ranked = Pick<ServiceChanges, "level" | "activeMs" | "previousLevel">;
 
 /**
- * A host's many small processes come and go. Below this share of all usage, that is not worth
- * reporting.
+ * A host's many small processes come and go. The changes of a service with less than this share of
+ * all services' usage are not worth reporting.
  */
 const MIN_NOTABLE_SHARE = 0.01;
 
@@ -14,7 +14,10 @@ export function notability(fleet: readonly Ranked[]): (service: Ranked) => boole
   return ({ level, previousLevel = 0 }) => Math.max(level, previousLevel) >= leastLevel;
 }
 
-/** Returns the part of the period that has profiles, as far as the services reveal it. */
+/**
+ * Estimates how many ms of the queried period have profiles: the longest time for which any one
+ * service sent them.
+ */
 export function spanOf(fleet: readonly Pick<Ranked, "activeMs">[]): number {
   return fleet.reduce((longest, { activeMs }) => Math.max(longest, activeMs), 0);
 }

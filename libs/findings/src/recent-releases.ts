@@ -16,9 +16,10 @@ export interface ReleaseSources {
 }
 
 /**
- * Lists the last releases of a service, newest first. The totals show only those of a few hours, so
- * the stored checks supply the earlier ones. A release that leaks is not called unchanged because
- * its CPU time is: a regression in another profile type replaces a harmless verdict.
+ * Lists the last releases of a service, newest first. `service.releases` has only those that its
+ * recent usage shows, so the stored checks for regressions supply the earlier ones. A regression in
+ * another profile type replaces a harmless verdict: a release that leaks memory must not be listed
+ * as unchanged just because its CPU time is.
  */
 export function recentReleases(
   service: ServiceChanges,

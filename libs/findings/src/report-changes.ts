@@ -74,7 +74,9 @@ interface Service extends Usage, ServiceAndType {
   readonly usages: readonly LabeledUsage[];
   /** The usage level in each step: the value per second, or for a gauge the mean per instance. */
   readonly levels: readonly number[];
+  /** The mean level in the current period. */
   readonly level: number;
+  /** For how much of the current period the service ran. For a gauge, it is the whole period. */
   readonly activeMs: number;
   readonly previousLevel: number | undefined;
 }
@@ -87,7 +89,8 @@ const MIN_PREVIOUS_COVERAGE = 0.25;
 
 /**
  * Finds the lasting changes, spikes and releases of all services, and plans their checks. If the
- * usages have a `__profile_type__` label, each checked kind of profile is a fleet of its own.
+ * usages have a `__profile_type__` label, each kind of profile, such as CPU time or the heap, is
+ * examined separately. A fleet is all services that have profiles of one kind.
  *
  * @param usages - grouped by `service_name`, and by version and workload (a part of a service with
  *   its own releases, such as one namespace). Groups may repeat.
@@ -353,6 +356,7 @@ function detectInWorkload(
   return { ...result, regressions, totals, versionLabel: versions.label, due: planner.due };
 }
 
+/** Finds the steps (lasting changes) and spikes in the total usage, without reading samples. */
 function movesOfTotals(line: Timeline, rollouts: readonly Rollout[], { grid, periodSteps }: ChangeOptions) {
   const spikes = findSpikes(line);
   const { recurring, single } = classifySpikes(line, spikes);

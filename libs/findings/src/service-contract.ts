@@ -22,7 +22,9 @@ export interface FindingsHandlers {
   listFindings(call: FindingsCall): Promise<StoredRegression[]>;
   refreshFindings(request: RefreshRequest, call: FindingsCall): Promise<CheckCounts>;
   acceptRelease(request: ReleaseKey & { readonly note: string }, call: FindingsCall): Promise<Acceptance>;
-  /** Returns whether the release was accepted. */
+  /**
+   * Returns whether the release had been accepted, meaning that a user had approved of its cost.
+   */
   undoAcceptance(release: ReleaseKey, call: FindingsCall): Promise<boolean>;
   listAcceptances(call: FindingsCall): Promise<readonly Acceptance[]>;
 }
@@ -97,7 +99,10 @@ export interface DetectionResult {
 
 export interface CheckOutcome {
   readonly result: Scan | FinishedComparison;
-  /** Maps `tenant/build ID` to the ID of the debug file's index that named a binary's frames. */
+  /**
+   * Maps a binary's `tenant/build ID` to the ID of the symbol index, built from a debug file, that
+   * supplied the names of its frames.
+   */
   readonly usedIndexes: ReadonlyMap<string, string>;
   /** Set if some profiles could not be read. */
   readonly warning: string | undefined;

@@ -1,10 +1,13 @@
 /*
- * The numbers that decide a verdict, in the order of the method's three steps. Limits that only
- * bound the work stay beside their code. docs/internals/finding-method.md shows them in use.
+ * The numbers that decide the verdict on a release, such as "slower" or "leak", in the order of the
+ * method's three steps. Limits that only bound the work stay beside their code.
+ * docs/internals/finding-method.md shows them in use.
  *
  * Side A is the older of the two selections that are compared, and side B the newer. A cost center
- * is a piece of code that is tested, usually an own function with the library code that it calls.
- * Its gain is what it costs more for the same work, and `z` is a change in standard errors.
+ * is a piece of code that is tested, usually an own function (one of the application) with the
+ * library code that it calls. Its gain is what it costs more for the same work, and `z` is a change
+ * in standard errors. The load is B's work divided by A's. We estimate it from the unchanged code:
+ * the cost centers that kept their proportions.
  */
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
@@ -14,14 +17,15 @@ import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 export const MIN_SIDE_MS = 10 * MINUTE_MS;
 
 /**
- * A shorter side is enough if it has all of this. Ten CPU-seconds are 1,000 samples, whose error is
- * less than half of the noise floor. Eight instances reach their 30 minutes together in four.
+ * A shorter side is enough for an early verdict if it reaches all three of these minimums. Ten
+ * CPU-seconds are 1,000 samples, whose error is less than half of the noise floor. Eight instances
+ * reach their 30 minutes together in four.
  */
 export const EARLY_SIDE = { lengthMs: 4 * MINUTE_MS, cpuNanos: 10e9, instanceMs: 30 * MINUTE_MS };
 
 /**
  * The length of side A for an early verdict. Both sides have the same time buckets, which grow with
- * the range. This one gives buckets of a minute, which are fine enough to show a warm-up in B.
+ * the range. This length gives buckets of a minute, which are fine enough to show a warm-up in B.
  */
 export const EARLY_BASELINE_MS = 20 * MINUTE_MS;
 
@@ -31,7 +35,7 @@ export const SIDE_MS = HOUR_MS;
 /** However rarely a job runs, a side spans at most this much time on the clock. */
 export const MAX_SIDE_SPAN_MS = 14 * 24 * HOUR_MS;
 
-/** A slow leak takes hours to show. */
+/** The length of a side for a gauge, such as the live heap. A slow leak takes hours to show. */
 export const GAUGE_SIDE_MS = 4 * HOUR_MS;
 
 /** A rollout that took no longer than this is treated as instant. */
@@ -80,7 +84,10 @@ export const MIN_CHANGE = 0.03;
 /** With less unchanged code than this, the load cannot be told from the change. */
 export const MIN_UNCHANGED_SHARE = 1 / 3;
 
-/** A cost center leaves the unchanged code at this `z`, which noise reaches once in 80 tests. */
+/**
+ * A cost center no longer counts as unchanged code at this `z`, which noise reaches once in 80
+ * tests.
+ */
 export const MAX_UNCHANGED_Z = 2.5;
 
 /**
@@ -98,7 +105,10 @@ export const MIN_DOMINATING_SHARE = 2 / 3;
 /** Code that is more than this share of both sides cannot be compared with the rest. */
 export const MAX_COMPARABLE_SHARE = 0.5;
 
-/** Sides ran side by side if this share of their time buckets is common. Edges rarely agree. */
+/**
+ * Two sides ran at the same time if they have this share of their time buckets in common. Their
+ * starts and ends rarely agree.
+ */
 export const MIN_COMMON_BUCKETS = 0.8;
 
 /** Inside a cost center, a function with less than this share of the change is not worth naming. */
@@ -147,7 +157,10 @@ export const MAX_GROWTH_PER_FALL = 1 / 4;
 /** If no function changed, a total that moved by at least this much is worth explaining. */
 export const MIN_UNIFORM_CHANGE = 0.12;
 
-/** Endpoints below this share have too few samples for a load of their own, and are joined. */
+/**
+ * Endpoints (kinds of request) below this share have too few samples for a load of their own, and
+ * are joined.
+ */
 export const MIN_ENDPOINT_SHARE = 0.02;
 
 /** A cost center with this share of its endpoint would decide that endpoint's load by itself. */
@@ -159,10 +172,10 @@ export const MIN_REFERENCE_SHARE = 0.005;
 /** A function with this share of the program, such as a middleware, serves all kinds of request. */
 export const MIN_TRUNK_SHARE = 0.5;
 
-/** A caller with this share in one callee is little more than that callee. */
+/** A caller that spends this share of its cost in one callee is little more than that callee. */
 export const MIN_WHOLE_SHARE = 0.75;
 
-/** If this share of a side has no names, too little can be matched with the other side. */
+/** If this share of a side has no function names, too little can be matched with the other side. */
 export const MIN_UNNAMED_SHARE = 0.5;
 
 /** A smaller share of minified names prevents a verdict, because they also match by accident. */
@@ -183,7 +196,7 @@ export const MIN_LOCK_LEVEL = 1e6;
 /** The noise between identical runs, in logarithms. This is an assumption, not a measurement. */
 export const LOCK_NOISE_FLOOR = 0.2;
 
-/** A leak grows by this fraction of the old heap. The floor of a sampled heap varies less. */
+/** A leak grows by this fraction of the old heap. The minimum of a sampled heap varies less. */
 export const MIN_LEAK_GROWTH = 0.2;
 
 /** A leak gains this share of its growth in each quarter of its life. A full cache doesn't. */
@@ -263,7 +276,10 @@ export const MIN_ABSENCE_MS = 10 * MINUTE_MS;
 /** A version has stopped once other versions have sent profiles without it for this long. */
 export const MIN_SILENCE_MS = 2 * MINUTE_MS;
 
-/** A version is on standby with this share of its work. A region at night usually keeps more. */
+/**
+ * A version is on standby if its instances do less than this share of their usual work. A region at
+ * night usually keeps more.
+ */
 export const MAX_STANDBY_WORK = 0.1;
 
 /** A step in cost belongs to a release if the version's share of the profiles grew by this much. */
@@ -272,7 +288,10 @@ export const MIN_SHARE_SHIFT = 0.1;
 /** A check is repeated once this share of profiles has arrived late. Fewer change no verdict. */
 export const LATE_SHARE = 0.05;
 
-/** A leak is fixed only after the time in which it would have grown by this share of the heap. */
+/**
+ * A leak counts as fixed only after the time in which it would have grown by this share of the
+ * heap.
+ */
 export const CLEAR_LEAK_GROWTH = 0.4;
 
 /** Goroutines come and go with the load, so they are scanned only after growing by this factor. */
@@ -286,7 +305,10 @@ export const MAX_SIDE_EFFECT = 0.1;
 
 /** These decide whether an instance has departed from its peers. They affect no verdict. */
 export const OUTLIER = {
-  /** This quantile of an instance's values is usual for it, so a departure may fill most steps. */
+  /**
+   * This quantile of an instance's values is usual for it, so a departure is noticed even if it
+   * lasts for most of the time steps.
+   */
   usualQuantile: 0.15,
   /** The instance must reach this multiple of its expected level. */
   minFactor: 1.5,
@@ -300,7 +322,10 @@ export const OUTLIER = {
   recurringCount: 3,
   /** A heap that rises in fewer steps has loaded something once. */
   minGrowthSteps: 4,
-  /** Up to `maxCount` peers can be outliers, with `minLead` times the excess of the next one. */
+  /**
+   * Up to `maxCount` instances can be outliers, if they exceed their expected levels by `minLead`
+   * times as much as the next instance.
+   */
   maxCount: 3,
   minLead: 3,
 };

@@ -1,7 +1,8 @@
 /*
- * Every verdict, and all that follows from it. Checks, alerts, the CLI and the UI ask this table
- * instead of keeping lists of verdicts. A new verdict needs a row here and a sentence in
- * `regressions/summary.ts`, and does not compile without either.
+ * A finding is the result of checking a service's code for a regression, and its verdict is the
+ * conclusion. This table has every verdict, and all that follows from it. Checks, alerts, the CLI
+ * and the UI ask it instead of keeping lists of verdicts. A new verdict needs a row here and a
+ * sentence in `regressions/summary.ts`, and does not compile without either.
  */
 
 interface Meaning {
@@ -73,7 +74,10 @@ export function withFacts<Told extends Worded>(finding: Told): Told {
   return { ...finding, summary: `${finding.facts ?? ""} ${finding.summary}`.trim() };
 }
 
-/** Returns the rest of such a summary, which is empty if the code was not evaluated. */
+/**
+ * Undoes `withFacts`: returns the summary without the facts. That is empty if the code was not
+ * evaluated.
+ */
 export function evaluationOf({ summary, facts = "" }: Worded): string {
   return summary.slice(facts.length).trim();
 }

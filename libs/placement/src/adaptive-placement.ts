@@ -125,7 +125,9 @@ export interface AdaptationLimits {
   readonly unitBytes: number;
   /** The maximum number of shards for a dataset. It must be at least 1. */
   readonly maxShards: number;
+  /** If a dataset needs more shards twice within this time, its traffic counts as surging. */
   readonly burstWindowMs: number;
+  /** How long shards must have been unnecessary before they are taken from a dataset. */
   readonly decayWindowMs: number;
 }
 

@@ -10,7 +10,7 @@ const hasher = await xxhash();
 /** The hashes that determine which shard a profile goes to. Each is an unsigned 64-bit xxHash64. */
 export interface PlacementKey {
   readonly tenant: bigint;
-  /** The hash of the service name, which identifies the dataset within its tenant. */
+  /** The hash of the service name, since a dataset is one service's profiles within a tenant. */
   readonly dataset: bigint;
   /** The hash of the series' labels, which are sorted bytewise before hashing. */
   readonly fingerprint: bigint;

@@ -1,4 +1,4 @@
-/** An Append that has not been acknowledged yet. */
+/** An Append (Raft's AppendEntries message) that has not been acknowledged yet. */
 interface InFlight {
   readonly lastIndex: number;
   readonly sizeBytes: number;

@@ -25,6 +25,7 @@ export interface RaftSettings {
   readonly maxUncommittedBytes: number;
   /** The maximum number of reads that can be waiting for confirmation on the leader. */
   readonly maxReads: number;
+  /** The number of recent entries to keep in memory. `cachedBytes` limits their total size. */
   readonly cachedEntries: number;
   readonly cachedBytes: number;
 }
@@ -159,6 +160,7 @@ export class RaftState {
 
   /** The sequence number of the latest `Ready` that was handed to the driver. */
   seq = 0;
+  /** The sequence number of the latest `Ready` that the driver has reported as being on disk. */
   persistedSeq = 0;
   /** The sequence number of the latest `Ready` that contained a new term or vote. */
   hardSeq = 0;
@@ -178,6 +180,7 @@ export class RaftState {
   /** The index of the last committed entry that was handed to the driver to apply. */
   handedCommit: number;
 
+  // These five lists collect the contents of the next `Ready`, which describes them.
   immediate: Message[] = [];
   afterPersist: Message[] = [];
   confirmedReads: ConfirmedRead[] = [];

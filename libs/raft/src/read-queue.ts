@@ -4,6 +4,7 @@ import type { NodeId } from "./entry.ts";
 export interface ReadOrigin {
   readonly node: NodeId;
   readonly bootId: number;
+  /** Unique only together with `bootId`, which identifies one run of the node. */
   readonly readId: number;
 }
 

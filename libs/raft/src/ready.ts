@@ -21,7 +21,10 @@ export interface Ready {
    * this node's disk.
    */
   readonly committed: { readonly from: number; readonly to: number } | undefined;
-  /** The confirmed reads. Each can be served once the log has been applied up to its `index`. */
+  /**
+   * The reads for which a quorum has confirmed the leader. Each can be served once the log has been
+   * applied up to its `index`.
+   */
   readonly reads: readonly ConfirmedRead[];
   /** The IDs of reads that failed. A retry must use a new ID. */
   readonly failedReads: readonly number[];
@@ -43,6 +46,7 @@ export interface ReadyWrite {
   readonly entries: readonly LogEntry[];
 }
 
+/** The hard state is what a node must remember across a restart, besides its log. */
 export interface HardStateChange {
   readonly term: number;
   readonly vote: NodeId | undefined;

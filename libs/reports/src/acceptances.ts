@@ -10,7 +10,10 @@ import { describeAcceptance } from "./text/verdicts.ts";
 
 export interface ReleaseChoice {
   readonly serviceName: string;
-  /** May be omitted if only one version has an open finding or, for an undo, an acceptance. */
+  /**
+   * May be omitted if only one version has a regression that is not accepted yet or, for an undo,
+   * if only one is accepted.
+   */
   readonly version: string | undefined;
 }
 
@@ -78,6 +81,7 @@ async function fetchLastingRegressions(
     server.analysis("listFindings", {}),
   ]);
   const events = fleet.services.flatMap((each) => each.events.filter(isLastingRegression));
+  // `endMs` is 0 until a rollback or a fix ends the regression.
   const stored = findings.filter((each) => each.serviceName === serviceName && each.endMs === 0);
   const hasEvent = (found: ReleaseFinding): boolean =>
     events.some((event) => versionOf(event) === versionOf(found));

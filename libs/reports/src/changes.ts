@@ -168,7 +168,10 @@ export async function explainService(server: Server, selection: Selection): Prom
   };
 }
 
-/** A span or a single profile has no history, so its changes are those of its series. */
+/**
+ * Drops the matchers on span, trace and profile IDs. These have no history, so we look for changes
+ * in their whole series.
+ */
 function withoutIds(matchers: string): string {
   const { filters, error } = parseFilters(matchers);
   return error ? matchers : formatFilters(filters.filter(({ name }) => !ID_LABELS.includes(name)));
@@ -215,7 +218,10 @@ async function causesOf(source: ServerSource, event: TypedEvent): Promise<Block[
   ];
 }
 
-/** If both versions ran together, their load only reflects how many instances each had. */
+/**
+ * Says how the total and the load have changed. The load is left out if both versions ran together,
+ * because it then only reflects how many instances each had.
+ */
 function loadNote(
   { totalChange, before, finding }: TypedEvent,
   { loadChange, isSideBySide }: Finding,

@@ -76,8 +76,8 @@ interface EvaluatedWorkload extends FixedWorkVerdict {
 }
 
 /**
- * Decides whether the newer side, B, costs more than A for the same work. Missing data never
- * passes: the report lists it under `gaps`.
+ * Decides whether the newer side, B, costs more than A for the same work. If data is missing, the
+ * check cannot pass, and the report says under `gaps` what is missing.
  *
  * @throws {InvalidArgumentError} if the sides cannot be compared.
  */

@@ -40,7 +40,8 @@ const MAX_COMPARED_ROWS = 200;
  */
 export function reportComparison({ a, b }: Sides<Source>, limit: number): Promise<Report> {
   if (a instanceof ServerSource && b instanceof ServerSource) return reportServerComparison({ a, b }, limit);
-  // The comparison of files would mistake sampling error for a change, so ask for exact results.
+  // The server may estimate a large query from some of its samples. The comparison of files would
+  // mistake the error of that estimate for a change, so ask for exact results.
   for (const side of [a, b]) if (side instanceof ServerSource) side.server.api.isExact = true;
   return reportFileComparison({ a, b }, limit);
 }
@@ -198,7 +199,7 @@ async function compareOnServer({ a, b }: Sides<ServerSource>, isOtherCode: boole
   });
 }
 
-/** The UI compares only within a service. */
+/** Links to the UI's comparison, or only to side B if the sides are not of one service. */
 function compareLink({ a, b }: Sides<ServerSource>): string | undefined {
   const [older, newer] = [splitSelector(a.selector), splitSelector(b.selector)];
   if (older.service === "" || older.service !== newer.service) return b.link();

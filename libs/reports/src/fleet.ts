@@ -22,11 +22,12 @@ export interface FleetQuery {
   readonly serviceName?: string | undefined;
 }
 
+/** The overview of all services that a query selects. */
 export interface Fleet {
   /** The most important service comes first. */
   readonly services: readonly ServiceState[];
   readonly pendingChecks: number;
-  /** Whether eBPF profiles were left out, because another source has the same programs. */
+  /** Whether eBPF profiles were left out, because an SDK or the scraper covers their programs. */
   readonly omitsEbpf: boolean;
 }
 
@@ -36,7 +37,7 @@ interface ServiceState extends Partial<
   readonly serviceName: string;
   /** All profile types of the service. If the wanted type is not among them, `level` is absent. */
   readonly profileTypeIds: readonly string[];
-  /** If all of its CPU time is counted under another name, this is that service. */
+  /** If all of its CPU time is in such omitted eBPF profiles, the service that replaces them. */
   readonly countedAs?: string;
   /** The lasting changes, leaks and spikes. Regressions that still last come first. */
   readonly events: readonly TypedEvent[];

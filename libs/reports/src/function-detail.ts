@@ -89,7 +89,8 @@ export async function findFunction(
   source: Source,
   wanted: string,
 ): Promise<{ found: FunctionTotal; total: number }> {
-  // A name that was shortened for display has an ellipsis in the middle.
+  // A name that was shortened for display has an ellipsis in the middle, so we search for the part
+  // after it. But `libz.so.1!0x…` is a full name: that of a binary's unnamed frames.
   const search = wanted.endsWith("!0x…") ? wanted : wanted.slice(wanted.lastIndexOf("…") + 1) || wanted;
   const { functions: matches, total, estimate } = await source.analyze({ maxRows: MAX_CANDIDATES, search });
   const functions =

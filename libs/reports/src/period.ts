@@ -6,8 +6,8 @@ import { formatClock, formatDate, formatZone } from "./text/times.ts";
 export const DEFAULT_LENGTH = "3h";
 
 /**
- * Parses a time range. Apart from the times of the UI, a duration such as `2h` means that long ago.
- * By default, the range ends now and starts three hours before its end.
+ * Parses a time range. Each end is a time that `parseTime` accepts, or a duration such as `2h`,
+ * which means that long ago. By default, the range ends now and starts three hours before its end.
  *
  * @throws {InvalidArgumentError} if a time is invalid, or the range is empty.
  */

@@ -16,7 +16,9 @@ export interface Report<Data = object> {
   readonly link?: string | undefined;
   /** The function that the command suggests inspecting next, if any. */
   readonly suggestedFunction?: string | undefined;
-  /** The selection in which to inspect it, if that is narrower than the one the user named. */
+  /**
+   * The profiles in which to inspect that function, if they are fewer than those the user named.
+   */
   readonly suggestedSource?: string;
   /** The result as JSON, with full names and exact values. */
   readonly data: Data;
@@ -54,7 +56,10 @@ export interface Row {
   readonly tone?: Tone;
 }
 
-/** A name that comes from a profile. A value is a service, a label, a version or the like. */
+/**
+ * Untrusted text, usually from a profile. The kind `value` is for a service, a label, a version or
+ * the like.
+ */
 export interface Name {
   readonly kind: "function" | "value" | "location" | "message";
   readonly text: string;

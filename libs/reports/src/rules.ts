@@ -25,7 +25,10 @@ import {
 export interface NewRule extends Selection {
   /** The function's full name, or a short form of it unless `isExact` is set. */
   readonly functionName: string | undefined;
-  /** Whether the type is an ID and the function has its full name, so no profile is needed. */
+  /**
+   * Whether `type` is a full profile type ID and `functionName` a full name. Otherwise, both are
+   * looked up in the stored profiles.
+   */
   readonly isExact: boolean;
   /** If it is empty, the server chooses the ID. */
   readonly id: string;

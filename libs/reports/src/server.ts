@@ -23,16 +23,16 @@ export interface ApiClient {
   ): Promise<Uint8Array>;
   /** The warnings of all responses so far. They usually mean that a result is incomplete. */
   readonly warnings: Set<string>;
-  /** Has an entry for each response so far that was an estimate. */
+  /** Has an entry for each response so far that was estimated from a subset of the samples. */
   readonly estimates: EstimateWarning[];
-  /** Whether further calls ask for exact results. */
+  /** Whether further calls ask for exact results instead of allowing such estimates. */
   isExact: boolean;
 }
 
 /** Where people find the UI. */
 export interface UiLocation {
   readonly url: string;
-  /** The tenant that links name, or an empty string. */
+  /** The tenant to put into links, or an empty string. */
   readonly tenant: string;
 }
 

@@ -21,7 +21,10 @@ import { formatShare } from "./text/numbers.ts";
 const MIN_READ_ROWS = 500;
 
 export interface TopOptions {
-  /** Call pairs (own function and callee), libraries, or functions by self value or by total. */
+  /**
+   * What to rank: call pairs (a function of the user's own code and what it calls), libraries, or
+   * functions by self value or by total.
+   */
   readonly list: "calls" | "libraries" | "self" | "total";
   readonly search?: string | undefined;
   readonly limit: number;

@@ -32,7 +32,10 @@ export const callerKey = createContextKey<Caller | undefined>(undefined, {
 /** The context key for the ID that identifies a request in logs. The server sets the ID. */
 export const requestIdKey: ContextKey<string> = createContextKey("", { description: "request id" });
 
-/** The caller's timeout in ms. In-process and fast-path calls set it instead of Connect's timer. */
+/**
+ * The caller's timeout in ms. Calls that bypass Connect's server adapter (in-process calls, and
+ * those in `direct-route.ts`) set it instead of Connect's timer.
+ */
 export const callerTimeKey = createContextKey(Infinity, { description: "the caller's time" });
 
 /** Returns how long the caller will wait. Call this when the handler starts. */

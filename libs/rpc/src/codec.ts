@@ -78,7 +78,10 @@ export function encodeRequest<Desc extends DescMessage>(
 const NO_COLUMNS = new Uint8Array(0);
 
 const MAX_BYTES = 16 * 2 ** 20;
-/** However little memory there is, all of a tenant's findings (analysis results) fit in this. */
+/**
+ * `MAX_BYTES` shrinks with the memory limit, but not below this, which fits all of a tenant's
+ * findings (analysis results).
+ */
 const MIN_LIMIT_BYTES = 4 * 2 ** 20;
 const PART_BYTES = 32 * 2 ** 10;
 /** The limit for a single field or element of a list, which is decoded without a pause. */

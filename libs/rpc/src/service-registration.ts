@@ -42,7 +42,7 @@ export interface ServiceRegistration {
    * silently ignoring a misspelled field would do harm.
    */
   readonly rejectsUnknownFields?: boolean | undefined;
-  /** Throws to reject an admitted call before its body is read. */
+  /** Inspects the headers before the body is read, and throws to reject the call. */
   readonly checkHeaders?: ((headers: Headers) => void) | undefined;
   /** The roles that clients need. Without them, the service can only be served internally. */
   readonly roles?: ServiceRoles | undefined;

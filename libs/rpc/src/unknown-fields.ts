@@ -47,7 +47,10 @@ export function unknownFields(schema: DescMessage, { bytes, isJson }: SentMessag
   return [...found];
 }
 
-/** The decoder trusts the schema over a field's wire type, so it accepts some malformed bytes. */
+/**
+ * Like `searchBinary`, but reports malformed bytes as the client's error. They can get this far
+ * because the decoder trusts the schema over a field's wire type.
+ */
 function searchWellFormed(schema: DescMessage, bytes: Uint8Array, found: Set<string>): void {
   try {
     searchBinary(schema, bytes, "", found);

@@ -84,7 +84,8 @@ let acceptedCount = 0;
 
 /**
  * Notes that a port has accepted a connection. Node accepts only one per iteration of the event
- * loop, so if each iteration also ran all computations, a burst would wait for many seconds.
+ * loop, so if each iteration also ran a time slice of every computation, a burst of connections
+ * would wait for many seconds.
  */
 export function noteAccepted(): void {
   acceptedCount++;

@@ -43,7 +43,7 @@ export function ulidFrom(timeMs: number, bits: Uint8Array): string {
 /**
  * Generates ULIDs, which consist of a 48-bit timestamp in Unix milliseconds and 80 random bits. IDs
  * from the same factory are strictly increasing, unless the clock goes back by more than a minute.
- * They then follow the clock, because the time in an ID decides when its object counts as old.
+ * They then go back with it, because the age of a stored object is read from the time in its ID.
  * Source: https://github.com/ulid/spec.
  */
 export class UlidFactory {

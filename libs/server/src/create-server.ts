@@ -98,13 +98,13 @@ export interface ServerDeps {
   readonly callers?: CallerSettings;
   /** Checks credentials and roles on a client-facing listener. It overrides `operator.access`. */
   readonly auth?: Auth | undefined;
-  /** Checks the callers of an internal listener. If that has TLS, it is mutual. */
+  /** Checks the callers of an internal listener. If such a listener uses TLS, it is mutual TLS. */
   readonly internalToken?: InternalToken | undefined;
-  /** The functions for operators on a client-facing listener, and who may change things there. */
+  /** The RPCs and routes for operators on a client-facing listener, and who may make changes. */
   readonly operator?: OperatorFunctions | undefined;
   /** Learns how requests end, including those that are rejected before they reach a handler. */
   readonly observer?: RequestObserver | undefined;
-  /** The limit that all ports of a process share. By default, `settings.limits` makes one. */
+  /** The connection limit that all ports of a process share. By default, this port gets its own. */
   readonly connections?: OpenConnections | undefined;
 }
 
@@ -204,8 +204,8 @@ export class HearthServer implements AsyncDisposable {
         if (deps.callers) response.setHeader("cache-control", "private, no-store");
         responses?.track(request, response, fairnessKeyOf(caller));
         if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
-        // Skip the fast path while the server is closing, so that new requests reach Fastify, which
-        // rejects them.
+        // `direct` is a fast path that bypasses Fastify. Skip it while the server is closing, so
+        // that new requests reach Fastify, which rejects them.
         return (
           rejectsCrossOrigin(request, response) ||
           (!this.#closing.signal.aborted && direct(request, response))

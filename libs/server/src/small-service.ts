@@ -4,9 +4,9 @@ import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import type { Caller } from "@hearth/tenancy";
 
 /**
- * The dependencies of a small service: a component, such as the ruler, that uses the public APIs on
- * behalf of tenants. One that keeps state in the bucket also takes `TenantStoreDeps`. See
- * docs/internals/small-services.md.
+ * The dependencies of a small service: a component that uses the public APIs on behalf of tenants,
+ * such as the ruler, which evaluates recording rules. One that keeps state in the bucket also takes
+ * `TenantStoreDeps`. See docs/internals/small-services.md.
  */
 export interface SmallServiceDeps {
   /**

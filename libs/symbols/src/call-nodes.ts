@@ -9,7 +9,7 @@ export type FrameNumbers = Readonly<Record<"ofLine" | "ofAddress", Uint32Array>>
 /**
  * Adds stack traces to a tree, and returns the node of each.
  *
- * @param isWanted - has a 0 for each stack trace to leave out, and for all that lie below it.
+ * @param isWanted - has a 0 for each stack trace to leave out, and for all that extend it.
  */
 export function mergeStacks(
   { stacktraces: { parent, location }, locations: { firstLine } }: Symbols,

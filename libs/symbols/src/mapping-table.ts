@@ -19,8 +19,9 @@ const EMPTY: MappingColumns = {
 const WIDTH = 9;
 
 /**
- * A deduplicated table of mappings. Entry 0 is the empty mapping. There are only ever a few
- * mappings, so we simply store each as nine consecutive numbers in a plain array.
+ * A deduplicated table of pprof mappings (the address ranges of loaded binaries). Entry 0 is the
+ * empty mapping. There are only ever a few mappings, so we simply store each as nine consecutive
+ * numbers in a plain array.
  */
 export class MappingTable {
   readonly #table: SlotTable;
@@ -33,7 +34,8 @@ export class MappingTable {
 
   /**
    * Adds the source mapping at `index` unless it is already present, and returns its index in this
-   * table. `filename` and `buildId` are indexes into the target's string table.
+   * table. `filename` and `buildId` are indexes into the string table that goes with this table,
+   * not that of `from`.
    */
   intern(from: MappingColumns, index: number, filename: number, buildId: number): number {
     const row = rowOf(from, index, filename, buildId);

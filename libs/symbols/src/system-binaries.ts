@@ -1,6 +1,6 @@
 /*
  * The name of a C function such as `deflate` doesn't show that it is system code; its binary does.
- * Call trees know a frame by its name and its file, so there the binary goes in front of the file,
+ * Call trees keep only a frame's name and file, so in them we put the binary in front of the file,
  * as in `libz.so.1!deflate.c`. Stored and exported profiles keep their files as they are.
  */
 import type { Symbols } from "./columns.ts";
@@ -38,6 +38,7 @@ export function withSystemBinaries(symbols: Symbols): Symbols {
   const { strings, mappings, functions, locations, lines } = symbols;
   const prefixes = Array.from(mappings.filename, (path) => path && systemPrefixOf(stringAt(strings, path)));
   if (!prefixes.some(Boolean)) return symbols;
+  // Each function's system binary: -1 until it is seen, and 0 once it is seen in any other binary.
   const mappingOf = new Int32Array(functions.name.length).fill(-1);
   for (let at = 1; at < locations.mapping.length; at++) {
     const mapping = prefixes[locations.mapping[at]!] ? locations.mapping[at]! : 0;

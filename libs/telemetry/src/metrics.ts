@@ -10,9 +10,9 @@ import { BoundedLabel, boundTenants } from "./bounded-label.ts";
  * TypeScript derives the labels of each metric, so that a missing label is a compile error.
  *
  *     const metrics = registry.define({
- *       profilesReceived: counter("distributor_profiles_received_total", "Profiles received.",
- *       ["tenant"]), flushSeconds: histogram("segment_flush_segment_duration_seconds", "…",
- *       buckets.storeSeconds, ["shard"]), }); metrics.profilesReceived.inc({ tenant });
+ *       profilesReceived: counter("distributor_profiles_received_total", "…", ["tenant"]),
+ *     });
+ *     metrics.profilesReceived.inc({ tenant });
  */
 
 /**

@@ -22,7 +22,7 @@ export interface CallingRequest {
 /**
  * Says who sent a request. The server creates one `Caller` per request before it reads the body,
  * and all other code asks that object instead of the headers. Creating it never fails, because
- * probes and operator pages need no tenant.
+ * health checks and operator pages need no tenant.
  */
 export class Caller {
   /**
@@ -44,7 +44,7 @@ export class Caller {
   readonly #settings: CallerSettings;
 
   /**
-   * Creates the caller on whose behalf one of Hearth's own services works. It is never local.
+   * Creates the caller on whose behalf one of Hearth's own services works. Its `isLocal` is false.
    *
    * @throws {UnauthenticatedError} if an ID is invalid.
    */

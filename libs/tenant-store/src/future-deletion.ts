@@ -4,8 +4,9 @@ import { FailedPreconditionError } from "@hearth/errors";
 const MAX_AHEAD_MS = 10 * 60_000;
 
 /**
- * Rejects a write for a tenant that was deleted while a clock was far ahead. The new data would
- * either be removed at once, or get a time in the future and outlast the tenant's next deletion.
+ * Rejects a write for a tenant that was deleted while a clock was far ahead, so that the deletion
+ * covers all data up to a time in the future. The new data would either be removed at once, or get
+ * a time in the future and outlast the tenant's next deletion.
  *
  * @throws {FailedPreconditionError} until a new profile has made the metastore correct the time.
  */

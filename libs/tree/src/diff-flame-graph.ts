@@ -26,6 +26,7 @@ export interface DiffFlameGraph extends BarRows {
   readonly total: bigint;
   /** Largest self value in either tree. */
   readonly maxSelf: bigint;
+  /** The total of the left tree, in the unit of its values. */
   readonly leftTicks: bigint;
   readonly rightTicks: bigint;
 }
@@ -33,7 +34,7 @@ export interface DiffFlameGraph extends BarRows {
 /** A node gets its own bar only if its total reaches this minimum in the left or the right tree. */
 export type MinTotals = readonly [left: number, right: number];
 
-const VALUES = 7;
+const VALUES_PER_BAR = 7;
 
 /**
  * Two trees mapped onto one shared set of nodes, so that a node index refers to the same call path
@@ -179,7 +180,7 @@ class DiffDrawing {
     for (let start = 0; start < this.#barCount;) {
       const end = this.#barCount;
       for (let bar = start; bar < end; bar++) this.#drawAbove(bar);
-      rowStarts.push(VALUES * end);
+      rowStarts.push(VALUES_PER_BAR * end);
       start = end;
     }
     const [left, right] = this.#sides;
@@ -201,9 +202,9 @@ class DiffDrawing {
   #values(rowStarts: readonly number[]): ExactColumn {
     const { name } = this.#aligned.nodes;
     const [left, right] = this.#sides;
-    const values = new ExactSums(VALUES * this.#barCount);
+    const values = new ExactSums(VALUES_PER_BAR * this.#barCount);
     for (let bar = 0, row = 0; bar < this.#barCount; bar++) {
-      const at = VALUES * bar;
+      const at = VALUES_PER_BAR * bar;
       const isFirst = at === rowStarts[row];
       if (isFirst) row++;
       const before = isFirst ? bar : bar - 1;

@@ -102,10 +102,14 @@ let own: Progress | undefined;
 /** Makes this thread note its progress in `buffer`. Its entry file must have been loaded. */
 export function shareProgress(buffer: SharedArrayBuffer): void {
   own = new Progress(buffer);
+  // The main thread called `beginLoad` for the entry file when it created this thread.
   own.endLoad();
 }
 
-/** Runs `load`, which delays termination. If that has begun, hangs without calling `load`. */
+/**
+ * Runs `load`, which loads code, and keeps the thread from being terminated meanwhile. If its
+ * termination has already begun, this hangs without calling `load`.
+ */
 export async function whileLoading<T>(load: () => Promise<T>): Promise<T> {
   if (own?.beginLoad() === false) return await new Promise(() => {});
   try {

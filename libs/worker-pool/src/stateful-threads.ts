@@ -38,7 +38,10 @@ export interface ThreadSetup<Request> extends Pick<ThreadOptions, "workerData" |
 export interface CallTarget {
   /** The caller decides how many threads it uses, and numbers them. */
   readonly threadIndex: number;
-  /** Usually a tenant. It must match the call of `beginWork`, or be empty for housekeeping. */
+  /**
+   * Usually a tenant. It must equal the key that the thread's handler passes to `beginWork`, or be
+   * empty for housekeeping.
+   */
   readonly fairnessKey: string;
   readonly need?: MemoryNeed | undefined;
 }
@@ -55,10 +58,10 @@ const TIMEOUT_FACTOR = 4;
  * `WorkerPool` thread, each of these threads runs many calls concurrently, and a call can be
  * canceled without affecting other calls.
  *
- * Threads start lazily, on their first call. If a thread is lost, we cannot tell which of its calls
- * was the cause. So the suspects run again one at a time, in a thread of their own, and
- * only one that fails alone is rejected. Calls wait only for memory, so the caller must limit their
- * number.
+ * Threads start lazily, on their first call. If a thread is lost (it crashes, stalls or runs out of
+ * memory), we cannot tell which of its calls was the cause. So the suspects run again one at a
+ * time, in a separate thread, and only one that fails alone is rejected. A call starts as soon as
+ * it has reserved its memory, so the caller must limit the number of concurrent calls.
  */
 export class StatefulThreads<Request, Output> implements AsyncDisposable {
   readonly #options: StatefulThreadsOptions<Request>;
@@ -131,7 +134,10 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     }
   }
 
-  /** Memory is measured by thread, so a call may stop itself for what concurrent calls took. */
+  /**
+   * Memory is measured per thread, so a call may fail its own memory check because of what other
+   * calls on that thread have allocated.
+   */
   #failedDueToOtherCalls(error: unknown, threadIndex: number): boolean {
     const othersBytes = this.#threads.get(threadIndex)?.thread.memory.reservedBytes ?? 0;
     return (

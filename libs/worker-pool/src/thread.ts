@@ -11,7 +11,7 @@ import { Progress } from "./progress.ts";
 import type { FromThread, ToThread } from "./serve-calls.ts";
 
 export interface ThreadOptions {
-  /** The kind of work that the thread does. It is its label in the server's own profiles. */
+  /** The kind of work that the thread does. It labels the thread when Hearth profiles itself. */
   readonly role: string;
   /** The file that the thread runs. It must call `serveCalls`. */
   readonly entry: URL;

@@ -161,8 +161,9 @@ export class Threads implements TaskThreads, AsyncDisposable {
   }
 
   /**
-   * A small task may lose its thread to memory that earlier tasks have left in it, so it runs once
-   * more. That needs a copy of its input, which is only worth making while memory is scarce.
+   * Runs a task. A thread may be terminated for memory that earlier tasks have left in it, so a
+   * small task that fails this way is retried once. That needs a copy of its input, which is only
+   * worth making while memory is scarce.
    */
   async #attempt(task: Task): Promise<unknown> {
     const { need, transfer, signal } = task.call;

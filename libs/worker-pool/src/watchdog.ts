@@ -17,7 +17,10 @@ export interface WatchdogDeps {
   readonly threads: { readonly all: readonly WatchedThread[] };
 }
 
-/** The time since a thread's last step (progress report), counted in checks to leave out pauses. */
+/**
+ * The time since a thread's last step (progress report). Each check adds `CHECK_MS` instead of
+ * reading a clock, so that time in which the whole process was paused doesn't count.
+ */
 interface Stall {
   readonly steps: number;
   elapsedMs: number;
@@ -77,7 +80,10 @@ export class Watchdog {
   }
 }
 
-/** A thread responds only between calls of native code, so the next check does not wait for it. */
+/**
+ * Updates `usedCpuMs`. A thread responds only between calls of native code, which may take long, so
+ * checks don't wait for this.
+ */
 async function measure(thread: WatchedThread, stall: Stall): Promise<void> {
   stall.isMeasuring = true;
   // The thread may be starting or ending.

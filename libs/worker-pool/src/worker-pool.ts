@@ -127,7 +127,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   }
 }
 
-/** One request can make several tasks, so fair shares are computed from at least this total. */
+/** One request can make several tasks, so fair shares are computed from at least this capacity. */
 const MIN_SHARED_CAPACITY = 16;
 
 /**

@@ -90,6 +90,7 @@ export class CompactionWorker implements AsyncDisposable {
   #held: HeldJobs;
   #firstPollMs = 0;
   #history = noPolls;
+  /** The pause after failed merges. It is unrelated to failed polls, which `#history` counts. */
   #backoff = noBackoff;
   /**
    * True if a job has ended since the last poll was sent, or if an outcome is still waiting to be

@@ -7,7 +7,7 @@ import {
 } from "@hearth/config";
 
 export interface FindingsSettings extends SettingsOf<typeof findingsSettings> {
-  /** The time limit for each call, which is that of a query. */
+  /** The time limit for each call to this service. It is the same as for a query. */
   readonly queryTimeoutMs: number;
 }
 

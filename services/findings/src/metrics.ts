@@ -3,7 +3,10 @@ import { counter, gauge, type MetricRegistry } from "@hearth/telemetry";
 export type CheckMetrics = ReturnType<typeof checkMetrics>;
 export type MonitorMetrics = ReturnType<typeof monitorMetrics>;
 
-/** Defines the metrics of checks, which run only in a process with a query frontend. */
+/**
+ * Defines the metrics of the checks for regressions, which run only in a process with a query
+ * frontend.
+ */
 export function checkMetrics(registry: MetricRegistry) {
   return registry.define({
     checks: counter(
@@ -14,7 +17,10 @@ export function checkMetrics(registry: MetricRegistry) {
   });
 }
 
-/** Defines the monitor's metrics. Their names are exported with the prefix `pyroscope_`. */
+/**
+ * Defines the metrics of the monitor, which has the checks run periodically and sends alerts. Their
+ * names are exported with the prefix `pyroscope_`.
+ */
 export function monitorMetrics(registry: MetricRegistry) {
   return registry.define({
     serviceChange: gauge(

@@ -27,8 +27,8 @@ export interface McpRequest {
 }
 
 /**
- * Handles one message, in the current protocol or an older one. The tools call the public APIs as
- * the request's caller, so its tenants and limits apply.
+ * Handles one message, in the current version of MCP or an older one. The tools call the public
+ * APIs as the request's caller, so its tenants and limits apply.
  *
  * @throws {InvalidArgumentError} for a batch, with which one request could start many queries.
  */

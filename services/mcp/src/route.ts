@@ -16,7 +16,10 @@ export interface McpSettings {
 
 /** A call of a tool has a few short arguments. */
 const MAX_REQUEST_BYTES = 64 * 1024;
-/** A response counts toward memory only on arrival, so few may be pending. The keys are tenants. */
+/**
+ * Limits the tools' API calls per tenant (`perKey`) and in total. Their responses count toward the
+ * memory limit only on arrival, so few may be pending.
+ */
 const CONCURRENT_CALLS = { perKey: 4, total: 16 };
 /** A decoded response and the report built from it take about this many times its size. */
 const DECODED_SIZE_FACTOR = 8;
@@ -34,7 +37,7 @@ export function mcpRoutes(settings: McpSettings, deps: RespondDeps): Routes {
       const url =
         settings.externalUrl || originOf(request) + settings.baseUrl.replace(/(?<!\/)\/+$/u, "") + app.prefix;
       const site = { url, tenant: settings.multitenancyEnabled ? tenants.join("|") : "" };
-      // Most servers never get such a request, so they need not load the SDK.
+      // Most servers never get such a request, so they need not load the MCP SDK.
       const { respond } = await import("./respond.ts");
       const limits: Pick<McpRequest, "onResponse" | "limitConcurrency"> = {
         onResponse: (sizeBytes) => countWork(request.raw, DECODED_SIZE_FACTOR * sizeBytes),
@@ -60,7 +63,7 @@ function originOf({ headers, protocol, host }: FastifyRequest): string {
   return URL.parse(origin)?.origin ?? "";
 }
 
-/** The SDK has no use for credentials, or for the pseudo-headers of HTTP/2. */
+/** The MCP SDK has no use for credentials, or for the pseudo-headers of HTTP/2. */
 function headersOf({ headers }: FastifyRequest): Headers {
   const wanted = Object.entries(headers).filter(([name]) => /^(?:accept|content-type|mcp-.*)$/u.test(name));
   return new Headers(wanted.map(([name, value]): [string, string] => [name, String(value)]));

@@ -153,7 +153,8 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       reader,
       ownership,
       deletions,
-      // Save the retention cutoffs early, so that a later wrong setting or clock shows as a jump.
+      // Save the retention cutoffs (the times before which data expires) early. If a setting or the
+      // clock is wrong later, the new cutoffs then visibly jump away from the saved ones.
       async onLead(isNewTerm, signal) {
         if (node.takesOverBucket || !(isNewTerm || cutoffs.isClockSetBack)) return;
         await cutoffs

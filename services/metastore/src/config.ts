@@ -1,7 +1,9 @@
 import { setting, defineSettings, type SettingsOf } from "@hearth/config";
 import { compactionFields } from "./compaction/config.ts";
 
-/** Settings for finding and removing orphans. */
+/**
+ * Settings for finding and removing orphans: objects in the bucket that the index does not know.
+ */
 const orphanFields = {
   orphanSweepIntervalMs: setting.durationMs({
     flag: "metastore.index.orphan-sweep-interval",

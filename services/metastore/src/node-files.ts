@@ -60,9 +60,10 @@ export function clusterOf({
 }
 
 /**
- * A file beside the log names the newest state version that the node's files may contain. Commands
- * and snapshots state their versions too, but reading them means opening LevelDB, which rewrites
- * its files. This file lets us reject another version's files without touching them.
+ * A file beside the log names the newest state version (the format of the metastore's commands and
+ * snapshots) that the node's files may contain. Commands and snapshots state their versions too,
+ * but reading them means opening LevelDB, which rewrites its files. This file lets us reject
+ * another version's files without touching them.
  */
 const VERSION_FILE = "state-version";
 

@@ -187,7 +187,8 @@ export class MetastoreService implements AsyncDisposable {
       this.#ownership?.problem;
     if (problem !== undefined) {
       this.#caughtUpSinceMs = undefined;
-      // Anybody can send a wrong secret, so that may explain a problem, but is never one itself.
+      // Anybody can call us with a wrong internal token, so a rejected token may explain a problem,
+      // but is never one itself.
       const rejection = this.#deps.internalToken?.recentProblem;
       return rejection === undefined ? problem : `${problem}; the cause may be: ${rejection}`;
     }
@@ -275,9 +276,11 @@ export class MetastoreService implements AsyncDisposable {
     tasks.spawn("snapshots", (stop) => snapshots.takeUntil(this.#settings, stop));
     const mayCleanUp = async (signal: AbortSignal): Promise<boolean> =>
       isLeader() && (await ownership.confirm(signal)) && catchUp.hasBlocks;
+    // Whether this node leads a group that already writes the newest version of commands.
     const leadsCurrentNodes = (): boolean => isLeader() && group.commandVersion === STATE_VERSION;
     const leaderDeps = { ...this.#deps, ...parts, metrics, stateMachine: this.#stateMachine, mayCleanUp };
-    // A maintenance command does not know the limits of tenants, and must remove nothing.
+    // A process that was started to take the bucket over is a maintenance command. It does not know
+    // the limits of tenants, and must remove nothing.
     if (!this.#deps.takesOverBucket)
       startLeaderLoops(tasks, { ...leaderDeps, leadsCurrentNodes }, this.#settings);
     const completeIndex = () => (isLeader() && catchUp.hasBlocks ? index() : undefined);

@@ -28,7 +28,10 @@ import { accumulatorOf } from "./queries/accumulators.ts";
 /** The number of segments that a leaf fetches ahead of the one that it is reading. */
 const SEGMENTS_AHEAD = 24;
 
-/** Cost predictions and stored sums need little of each dataset, so we read further ahead. */
+/**
+ * Multiplies `readAhead` for a request that allows downsampling and reads no samples, since it
+ * needs little of each dataset.
+ */
 const SUMS_AHEAD = 4;
 
 export interface LeafDeps {
@@ -51,10 +54,10 @@ export interface LeafDeps {
 }
 
 /**
- * Runs the queries of a leaf (one backend's share of a client's query) over all of its datasets,
- * counting duplicate profiles only once. Small datasets are prefetched concurrently, and large ones
- * are read one at a time. All are summed in request order, so that the result does not depend on
- * which read finishes first.
+ * Runs the queries of a leaf (one backend's share of a client's query) over all of its datasets
+ * (what a block holds for one tenant and service), counting duplicate profiles only once. Small
+ * datasets are prefetched concurrently, and large ones are read one at a time. All are summed in
+ * request order, so that the result does not depend on which read finishes first.
  *
  * @throws {InvalidArgumentError} if a report exceeds the request's `responseLimit`.
  */
@@ -107,6 +110,8 @@ async function attempt(
   };
   const sums = new LeafSums(accumulators, sources, plan);
   const omissions = new Omissions(request.allowedOmissions, deps.faults);
+  // The rollups (downsampled copies of other blocks) that we skipped, by block ID. The value is
+  // true if the rollup is corrupt or missing, and false if it only doesn't suit the query.
   const unusableRollups: Record<string, boolean> = {};
   const skip = (source: DatasetSource, error: unknown): undefined => {
     if (error instanceof UnsuitableRollup || (source.isRollup && isFault(error)))

@@ -3,7 +3,10 @@ import { buckets, counter, gauge, histogram, type MetricRegistry } from "@hearth
 
 export type QueryBackendMetrics = ReturnType<typeof queryBackendMetrics>;
 
-/** Defines the query backend's metrics. Their names are exported with the prefix `pyroscope_`. */
+/**
+ * Defines the query backend's metrics. Their names are exported with the prefix `pyroscope_`. A
+ * leaf, or read, is the part of a query that one backend call handles.
+ */
 export function queryBackendMetrics(registry: MetricRegistry) {
   return registry.define({
     runningLeaves: gauge("query_backend_inflight_reads", "Reads that are running."),

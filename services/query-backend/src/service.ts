@@ -33,7 +33,10 @@ export class QueryBackendService implements AsyncDisposable {
   readonly #metrics: QueryBackendMetrics;
   readonly #workers: QueryWorkers;
   readonly #running: FairShareLimiter;
-  /** Only the reads of a remote bucket pass through this thread. */
+  /**
+   * Watches for stalled reads of a remote bucket, which pass through the main thread. It is
+   * undefined for a local folder, which the workers read themselves.
+   */
   readonly #reads: StallDetector | undefined;
 
   constructor(settings: QueryBackendSettings, deps: QueryBackendServiceDeps) {

@@ -21,7 +21,9 @@ export class StallDetector implements BucketReader {
     this.#clock = clock;
   }
 
-  /** Only debug information is read like this, and it has a time limit of its own. */
+  /**
+   * `get` and `list` are not watched. They read only debug information, which has its own limit.
+   */
   readonly get: BucketReader["get"] = (...args) => this.#store.get(...args);
   readonly list: BucketReader["list"] = (...args) => this.#store.list(...args);
 

@@ -61,8 +61,8 @@ function validateQuery({ query }: Query): LeafQuery {
     throw new InvalidArgumentError(`unknown view of a tree: view=${value.view}`);
   const selector = selectorOf(query);
   if (selector) checkSelector(selector);
-  // Each function takes one bit in a mask per stack trace. With `pairRules`, a stack trace counts
-  // toward only one function, so there is no mask and no limit.
+  // Each function takes one bit in a mask per stack trace. With `pairRules` (see `query.proto`), a
+  // stack trace counts toward only one function, so there is no mask and no limit.
   if (kind === "timeSeries" && !value.pairRules) checkCount("functions", value.functions, MAX_MATCH_BITS);
   return query;
 }

@@ -24,7 +24,8 @@ export class BackendFormats {
 
   /**
    * Asks all backends, and returns the newest format that this process and all of them can read. A
-   * backend that does not respond counts with its last response, or as old if it has given none.
+   * backend that does not respond counts with its last response, or with the oldest format if it
+   * has given none.
    */
   async ask(signal: AbortSignal): Promise<number> {
     const asked = this.#backends().map(

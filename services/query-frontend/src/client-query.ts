@@ -20,16 +20,17 @@ const MAX_ID_LENGTH = 64;
 
 /**
  * Holds what a client has asked for in its headers, such as an exact result or an explanation.
- * While the call runs, it collects what the client is told: the progress, the plans and the margin
- * of error of an estimate (a result from a subset of the samples).
+ * While the call runs, it collects what the client is told: the progress, the query plans and the
+ * margin of error of an estimate (a result from a subset of the samples).
  */
 export class ClientQuery {
   readonly wantsExact: boolean;
   /** The ID under which the client asks for the progress, or an empty string. */
   readonly id: string;
   readonly progress = { readCount: 0, finishedCount: 0 };
-  /** The coarsest estimate that went into the result, and the largest margin of error. */
+  /** The estimate in the result whose samples each stand for the largest share of its total. */
   #estimate: Estimate | undefined;
+  /** The largest margin of error of any estimate in the result. */
   #stated: StatedError | undefined;
   /** Undefined unless the client has asked for an explanation. */
   readonly plans: PlanExplanation[] | undefined;
@@ -99,7 +100,7 @@ export class ClientQuery {
 }
 
 interface StatedError {
-  /** The words before the percentage. Our clients show them too. */
+  /** The words before the percentage in the warning. Our clients show them too. */
   readonly claim: string;
   readonly percent: number;
 }

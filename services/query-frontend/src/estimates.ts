@@ -8,14 +8,15 @@ import type { Stepwise } from "@hearth/runtime";
  */
 export interface MatchedTotals {
   readonly isChart: boolean;
-  /** The total of a graph, or the average point of a chart's smallest series. It may be 0. */
+  /** The total of a flame graph, or the average point of a chart's smallest series. It may be 0. */
   readonly smallest: number;
-  /** The same without the series that have no retained samples, or 0 if none has any. */
+  /** Like `smallest`, but ignores series with no samples in the subset. 0 if none has any. */
   readonly smallestNonZero: number;
 }
 
 /**
- * Adds up what the backends have found. Returns undefined if the query has no filter by function.
+ * Adds up the sums that each leaf (one backend's share of the query) has matched. Returns undefined
+ * if the query has no filter by function.
  *
  * @param maxSeries - how many of the largest series the result keeps, or 0 for all.
  */
@@ -38,7 +39,8 @@ export function* matchedTotalsOf(
   }
   if (byKey.size === 0) return undefined;
   const kept = [...byKey.values()].sort((a, b) => b.total - a.total).slice(0, maxSeries || undefined);
-  // However short the steps are, a point rests on the retained samples of at least one whole row.
+  // Divide by the number of points. A series has at most one per step and one per row, however
+  // short the steps are. A flame graph has a `rowCount` of 0, and counts as one point.
   const values = Float64Array.from(
     kept,
     ({ total, rowCount, firstBucket, lastBucket }) =>
@@ -52,9 +54,9 @@ export function* matchedTotalsOf(
 }
 
 /**
- * Returns the estimate for a sum of partial results. No retained sample stands for more than the
- * largest of their sampling intervals, so that one bounds the error of the sum. It is 0 if they are
- * all exact.
+ * Returns the estimate for a sum of partial results. A sampling interval is the most that one
+ * sample of the subset stands for, so the largest interval of any part bounds the error of the sum.
+ * It is 0 if all parts are exact.
  */
 export function joinEstimates(parts: readonly Estimate[]): Estimate {
   return {

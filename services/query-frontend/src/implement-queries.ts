@@ -78,7 +78,8 @@ function queryHandler(frontend: QueryFrontend, query: Query<DescMethod>) {
 }
 
 function callOf({ service, values, requestHeader, signal }: HandlerContext): QueryCall {
-  // Pyroscope's API returns all that is stored, unless the caller is one of our own clients.
+  // If an SDK and an eBPF profiler recorded the same program, Hearth's API counts only the SDK's
+  // profiles. Pyroscope's API returns both, unless the caller sends the option `prefer-sdk`.
   const prefersSdk = service.typeName.startsWith("hearth.") || acceptsOption(requestHeader, "prefer-sdk");
   return {
     tenants: values.get(tenantsKey),

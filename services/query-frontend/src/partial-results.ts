@@ -3,7 +3,10 @@ import { ResourcePool } from "@hearth/runtime";
 
 const RESULTS = { name: "partial results", setting: "-query-frontend.max-partial-results-size" };
 
-/** Counts the memory of one query's partial results. Dispose of it to release that memory. */
+/**
+ * Counts the memory of one query's partial results: the backends' responses that have yet to be
+ * merged. Dispose of it to release that memory.
+ */
 export interface MemoryReservation extends Disposable {
   /**
    * Counts a result that has just arrived.

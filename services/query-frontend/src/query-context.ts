@@ -65,7 +65,10 @@ export interface QueryContext {
   /** Aborted when the caller disconnects or the request's deadline passes. */
   readonly signal: AbortSignal;
   readonly warnings: QueryWarnings;
-  /** If present, it collects which index of a debug file named the frames of each binary. */
+  /**
+   * If present, it collects for each binary which symbol index, built from a debug file, supplied
+   * the names of its frames.
+   */
   readonly usedIndexes?: Map<string, string> | undefined;
   /** If present, eBPF profiles are left out where another source has recorded the same program. */
   readonly sources?: SourcePreference | undefined;

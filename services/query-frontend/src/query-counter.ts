@@ -29,7 +29,7 @@ export class QueryCounter {
     return this.#runningCount === 0;
   }
 
-  /** This signal aborts when the next query begins. */
+  /** This signal aborts when the next query begins, so that warm-up queries can give way to it. */
   get nextQuery(): AbortSignal {
     return (this.#nextQuery ??= new AbortController()).signal;
   }
@@ -49,8 +49,9 @@ export class QueryCounter {
       throw error;
     } finally {
       this.#runningCount--;
-      // A query may name an invented tenant, which must not take a label value. A real tenant has
-      // one by now if the query has found any of its blocks.
+      // A query may name an invented tenant, which must not add a value to the metric label
+      // `tenant`, so it counts as `other`. A real tenant has its own value by now if the query has
+      // found any of its blocks.
       const tenant = registry.existingTenantLabel(fairnessKeyOf(tenants));
       metrics.queries.inc({ tenant, status });
       metrics.querySeconds.inc({ tenant }, (clock.monotonicMs() - startMs) / 1000);

@@ -39,7 +39,10 @@ export interface QueryCall extends QueryContext {
   /** The tenants to query, sorted and without duplicates. There is always at least one. */
   readonly tenants: readonly string[];
   readonly acceptsUtf8LabelNames: boolean;
-  /** Whether the caller wants gauges per instance, whatever `series_as_pyroscope` says. */
+  /**
+   * Whether the caller sent the option `hearth-charts`. Time series then show gauges per instance,
+   * even if the limit `series_as_pyroscope` asks for plain sums.
+   */
   readonly wantsOwnCharts?: boolean;
   /** Who is calling. It is known only for RPCs, and only with authentication. */
   readonly identity?: Identity | undefined;

@@ -26,7 +26,10 @@ import { diff, selectStacks } from "./queries/trees/tree-handlers.ts";
 import { fetchLabelTotalsTask } from "./queries/usage/label-totals-task.ts";
 import type { QueryFrontend } from "./query-frontend.ts";
 
-/** Lists every method of the query APIs. The compiler reports a method that is missing here. */
+/**
+ * Maps every method of the query APIs to its handler. The compiler reports a method that is missing
+ * here.
+ */
 export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueries): ServiceRegistration[] {
   const analyses = AnalysisService.method;
   return [

@@ -27,7 +27,7 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps, RepairDeps {
   readonly tenantDeletions: TenantDeletions;
   /** The threads of a query backend in the same process, which then run the short merges. */
   readonly queryThreads?: TaskThreads | undefined;
-  /** Whether the bucket is a folder. */
+  /** Whether the bucket is a local folder instead of remote object storage. */
   readonly isBucketLocal: boolean;
   readonly findings: QueryFrontend["findings"];
   readonly debugInfoState: QueryFrontend["debugInfoState"];
@@ -44,7 +44,10 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps, RepairDeps {
  * block takes two requests, or about 20 ms. At 50 MB/s, we could read 1 MB in that time.
  */
 export const BLOCK_COST_BYTES = 2 ** 20;
-/** A local file takes no round trips. A higher cost would only add partial results to merge. */
+/**
+ * A local file takes no round trips. A higher cost would only split a query into more reads, whose
+ * results must then be merged.
+ */
 const LOCAL_BLOCK_COST_BYTES = 2 ** 15;
 
 /**
@@ -98,7 +101,7 @@ export class QueryFrontendService implements AsyncDisposable {
     this.#asyncQueries?.start();
   }
 
-  /** Runs some queries in the background as soon as there are profiles. */
+  /** Warms up the query path with some background queries, as soon as there are profiles. */
   warmUp(deps: WarmUpDeps): void {
     this.#tasks.spawn("warm-up", (stop) => warmUp(this.#frontend, deps, stop));
   }

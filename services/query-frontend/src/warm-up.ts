@@ -33,7 +33,8 @@ export interface WarmUpDeps {
 
 /**
  * Waits for the first profile, and then runs some rounds of queries. A client's query warms the
- * code just as well, so it cancels every round in whose time it falls.
+ * code just as well, so a round is skipped or aborted if one arrives during it, or during the pause
+ * before it.
  *
  * @throws only the reason of `stop`. A client that meets the same error as a round will report it.
  */
@@ -62,7 +63,10 @@ export async function warmUp(frontend: QueryFrontend, deps: WarmUpDeps, stop: Ab
   }
 }
 
-/** Looks at the last hour of the tenant's first service. Others would only fill the caches. */
+/**
+ * Looks at the last hour of the tenant's first service. Querying more services would only fill the
+ * caches.
+ */
 async function browse(frontend: QueryFrontend, tenant: string, signal: AbortSignal): Promise<void> {
   const { method } = QuerierService;
   const call: QueryCall = {

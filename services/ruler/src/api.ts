@@ -8,8 +8,9 @@ import type { RulerSettings } from "./config.ts";
 import type { ProgressReader, ProgressReaderDeps } from "./progress-reader.ts";
 
 /**
- * Returns the query frontends' API for the evaluation of rules. The responses come from object
- * storage, so all frontends agree. The first request loads the code that reads them.
+ * Returns the query frontends' API for the status and results of recording rules, which turn
+ * profiles into metrics. The responses come from object storage, so all frontends agree. The first
+ * request loads the code that reads them.
  */
 export function rulerApi(
   settings: RulerSettings,

@@ -34,7 +34,7 @@ export interface EvaluationTask {
   readonly rule: RecordingRule;
   readonly previous: RuleProgress;
   readonly window: Window;
-  /** The capacity that the tenant's other rules leave for samples. */
+  /** How much of `MAX_SAMPLE_BYTES` the tenant's other rules leave for this rule's samples. */
   readonly maxBytes: number;
 }
 

@@ -5,7 +5,10 @@ import { NO_PROGRESS, progressSchema, type Progress } from "./progress.ts";
 /** The size leaves room for the samples, and for the errors of as many rules as can be stored. */
 const LIMITS = { maxBytes: 4 * 2 ** 20, keptVersions: 2 };
 
-/** Keeps the progress of each tenant's rules (positions, samples and errors) in object storage. */
+/**
+ * Keeps the progress of each tenant's recording rules in object storage: up to which time each rule
+ * was evaluated, the metric samples that wait to be sent, and any errors.
+ */
 export class ProgressStore {
   readonly #document: VersionedDocument<Progress>;
   readonly #deps: TenantStoreDeps;

@@ -9,8 +9,8 @@
  * 2. no window is evaluated while stored samples still wait for the receiver;
  * 3. each window of a rule starts where the previous one ended.
  *
- * Each rule has its own position, so that one whose query fails does not hold up the others. The
- * series of two rules always differ in their rule ID, so they may travel in one request.
+ * Each rule has its own position (`endMs`), so that one whose query fails does not hold up the
+ * others. The series of two rules always differ in their rule ID, so they may share a request.
  */
 import { hash } from "node:crypto";
 import type { RecordingRule } from "@hearth/tenant-store/rules";
@@ -26,11 +26,13 @@ const timedMessageSchema = z.object({ text: z.string(), timeMs: z.number() });
 
 /** A recorded window whose query is repeated, to find late profiles. */
 const watchedSchema = z.object({
+  /** See {@link definitionOf}. */
   definition: z.string(),
   startMs: z.number(),
   endMs: z.number(),
   total: z.number(),
   evaluatedMs: z.number(),
+  /** When to repeat the query. If its total then exceeds `total`, profiles have arrived late. */
   dueMs: z.number(),
 });
 
@@ -41,13 +43,13 @@ const ruleSchema = z.object({
   samples: z.array(sampleSchema),
   /** True while the receiver has not acknowledged `samples`. */
   isPending: z.boolean(),
-  /** The latest window, and possibly an older one before it. */
+  /** The latest window, and possibly an older one that is still checked for late profiles. */
   watched: z.array(watchedSchema).optional(),
   /** Since this time, all results of the rule's queries have been incomplete. */
   incompleteSinceMs: z.number().optional(),
   /** Names the stage at which the last attempt failed, if it did. */
   failure: z.enum(["query", "window", "delivery"]).optional(),
-  /** Describes the queries in a row that were too expensive, if the last one was. */
+  /** Counts consecutive queries that took too much time or memory. Any other result clears it. */
   overruns: z.object({ definition: z.string(), count: z.number(), pausedUntilMs: z.number() }).optional(),
   success: z.object({ endMs: z.number(), seriesCount: z.number() }).optional(),
   error: timedMessageSchema.optional(),

@@ -26,7 +26,7 @@ export interface RoundDeps {
   readonly rules: TenantRules;
   readonly store: ProgressStore;
   readonly evaluator: Evaluator;
-  /** It is undefined if the samples are only scraped. */
+  /** The remote write endpoint. Undefined if Prometheus only scrapes the samples. */
   readonly receiver: Receiver | undefined;
   readonly timingOf: (tenant: string) => Timing;
   readonly clock: Clock;
@@ -54,9 +54,10 @@ interface Step {
 const BUCKET_TIMEOUT_MS = 60_000;
 
 /**
- * Brings one tenant's rules up to date. Steps that evaluate a window of profile time alternate with
- * steps that send its samples, and each step is stored before the next one begins. Any number of
- * rulers may run a round at once, since only one of them can store a step.
+ * Brings one tenant's recording rules up to date. Steps that evaluate the rules over a time window
+ * of profiles alternate with steps that send the resulting metric samples, and each step is stored
+ * before the next one begins. Any number of rulers may run a round at once, since only one of them
+ * can store a step.
  */
 export class Round {
   readonly #tenant: string;

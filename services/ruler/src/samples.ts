@@ -4,7 +4,10 @@ import type { RecordingRule } from "@hearth/tenant-store/rules";
 import { RULE_ID_LABEL } from "./config.ts";
 import type { Sample } from "./progress.ts";
 
-/** Limits one window's samples for all of a tenant's rules, since the main thread encodes them. */
+/**
+ * Limits the metric samples that all of a tenant's recording rules produce for one window of time,
+ * since the main thread encodes them.
+ */
 export const MAX_SAMPLE_BYTES = 2 ** 20;
 
 /** A sample's value and punctuation count this much on top of its labels. */

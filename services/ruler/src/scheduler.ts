@@ -1,8 +1,9 @@
 /*
  * Decides when each tenant's rules get a round: a run that evaluates and delivers all the windows
- * of profile time that are due. Rulers need no leader: the one that stored a tenant's latest
- * progress starts as soon as a window is due, and the others look about half a window later. They
- * normally find nothing to do, and otherwise take over by doing it.
+ * of profile time that are due. Rulers (the processes that evaluate recording rules) need no
+ * leader: the one that stored a tenant's latest progress starts as soon as a window is due, and the
+ * others look about half a window later. They normally find nothing to do, and otherwise take over
+ * by doing it.
  */
 import { deadline, Semaphore, TaskGroup, throwIfAborted } from "@hearth/runtime";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
@@ -41,7 +42,10 @@ export class RuleScheduler implements AsyncDisposable {
   readonly #lagsMs = new Map<string, number>();
   /** The tenants that may have got a rule since their last round began. */
   readonly #woken = new Set<string>();
-  /** The rulers stand by for different times, so that only one of them takes over. */
+  /**
+   * How long this ruler waits after a window is due, if another ruler stored the latest progress.
+   * It is random, so that only one of the waiting rulers takes over.
+   */
   readonly #standbyMs: number;
 
   constructor(settings: SchedulerSettings, deps: SchedulerDeps) {
@@ -71,6 +75,7 @@ export class RuleScheduler implements AsyncDisposable {
   start(): void {
     const { listTenants } = this.#deps;
     const watch = new RuleWatch(this.#deps);
+    // Static rules come from a tenant's limit `recording_rules`, and stored rules from the bucket.
     const withStaticRules = async (signal: AbortSignal): Promise<string[]> =>
       (await listTenants(signal)).filter((tenant) => this.#roundDeps.rules.staticRules(tenant).length > 0);
     this.#tasks.spawn("stored rules", (stop) =>

@@ -4,7 +4,8 @@ export type ScraperMetrics = ReturnType<typeof scraperMetrics>;
 
 /**
  * Defines the scraper's metrics. Their names are exported with the prefix `pyroscope_`. Prometheus
- * sets the label `job` itself, so ours is called `scrape_job`.
+ * sets the label `job` itself, so ours is called `scrape_job`. A baseline is the previous scrape of
+ * a cumulative profile, which is subtracted from the next one.
  */
 export function scraperMetrics(registry: MetricRegistry) {
   return registry.define({

@@ -109,7 +109,10 @@ export class Scraper implements AsyncDisposable {
     await this.#scrapes.stop();
   }
 
-  /** Jobs that have not changed keep running, and so keep the totals that their deltas need. */
+  /**
+   * Starts and stops jobs to match the configuration. Unchanged jobs keep running, so they keep the
+   * previous scrapes from which they compute deltas.
+   */
   async #applyJobs(stop: AbortSignal): Promise<void> {
     const configs = this.#deps.jobs.current;
     const isWanted = ({ config }: Job): boolean =>

@@ -44,6 +44,7 @@ export class Profiler implements AsyncDisposable {
       );
     this.#requested = name;
     try {
+      // As in Go's `/debug/pprof`, the CPU profile is simply called "profile".
       const recording =
         name === "profile"
           ? await this.#recordCpu(durationMs, signal)

@@ -6,6 +6,7 @@ export type ProfileName = "profile" | HeapKind;
 
 /** The profile of one thread, in V8's JSON format. */
 export interface ThreadProfile {
+  /** `main`, or the kind of work that a worker thread does. It becomes the label `thread`. */
   readonly role: string;
   readonly json: string;
 }

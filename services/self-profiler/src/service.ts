@@ -23,7 +23,7 @@ export interface PushTarget {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Sampling interrupts even idle threads. At 10 ms, that takes 1% of a core per thread. */
+/** The CPU profiler interrupts even idle threads. At 10 ms, that takes 1% of a core per thread. */
 const INTERVAL_MICROS = { onRequest: 10_000, continuous: 100_000 };
 
 /** Profiles the process that it runs in. It does nothing until it is asked to. */

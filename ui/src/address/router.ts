@@ -33,6 +33,7 @@ export function useAddress(): Address {
   return useStore(currentAddress);
 }
 
+/** Whether the URL asks for exact results, rather than estimates from a subset of the samples. */
 export function wantsExact({ get } = currentAddress.value): boolean {
   return get("exact") === "1";
 }

@@ -20,7 +20,9 @@ type AnalysisClient = <Method extends keyof AnalysisResponses>(
   signal?: AbortSignal,
 ) => Promise<AnalysisResponses[Method]>;
 
-/** The service's other methods are called like those of any service. */
+/**
+ * For the methods that `AnalysisResponses` lacks. For the others, `analysis` has stricter types.
+ */
 export const analysisService: Client<typeof AnalysisService> = createClient("hearth.v1.AnalysisService");
 
 export const analysis = analysisService as unknown as AnalysisClient;

@@ -51,6 +51,7 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
   if (init.signal) callsBySignal.get(init.signal)?.push(call);
   // Always ask for the query's explanation. Asking later would explain a rerun with warm caches.
   headers.set("X-Hearth-Explain", "true");
+  // The URL asks the server to read all samples, instead of estimating from a subset.
   if (wantsExact()) {
     call.runningId = randomToken();
     headers.set("X-Hearth-Exact", "true");

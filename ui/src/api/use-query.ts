@@ -37,7 +37,7 @@ interface PendingLoad {
 /** The queries that the user is waiting for, oldest first. */
 export const pendingLoads = new Store<readonly PendingLoad[]>([]);
 
-/** The calls behind each result that is on the screen. */
+/** The API requests behind each result that is on the screen. */
 export const visibleCalls = new Store<readonly (readonly Call[])[]>([]);
 
 const cache = new QueryCache();

@@ -31,7 +31,7 @@ const Explanation = onDemand(async () => (await import("../estimates/estimate-ba
 export function App(): VNode {
   const { view, get } = useAddress();
   const { tenant } = useConfig();
-  // Any component may show a time, so another zone renders them all again.
+  // Any component may show a time, so a change of the time zone renders them all again.
   useStore(showsUtc);
   const config = useQuery(["config"], () => loadConfig("read"));
   const main = useRef<HTMLElement>(null);
@@ -93,9 +93,9 @@ function WithTimeRange({ children }: { readonly children: ComponentChildren }): 
   // Ignore the lookback limit. The server trims a range that starts too far back, so an old link
   // can still show the part of its range that is within the limit.
   const problem = rangeProblem(useRangeText(), useNow(), { ...useConfig(), maxQueryLookbackMs: 0 });
-  // The Service view, or a comparison whose two sides are given, needs the statistics only to
-  // shorten the default range on a new server. In that rare case, loading twice is better than
-  // making every visit wait.
+  // The page of one service, or a comparison whose sides (the URL parameters `a` and `b`) are
+  // given, needs the statistics only to shorten the default range on a new server. In that rare
+  // case, loading twice is better than making every visit wait.
   const { view, get } = useAddress();
   const mayStart = view === "service" || get("a") !== get("b");
   if (!problem)

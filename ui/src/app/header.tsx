@@ -21,7 +21,7 @@ import { VIEWS } from "./views.ts";
 
 const TABS = ["services", "functions", "compare", "file", "status"] as const;
 
-/** The parameters that give the two sides of a comparison their own times. */
+/** The URL parameters that give sides A and B of a comparison their own time ranges. */
 const SIDE_TIMES = ["afrom", "ato", "bfrom", "bto"];
 
 const Account = onDemand(async () => (await import("../account/account.tsx")).Account);

@@ -10,6 +10,7 @@ import type { TenantDialogProps } from "./tenant-dialog.tsx";
 
 const TenantDialog = onDemand(async () => (await import("./tenant-dialog.tsx")).TenantDialog);
 
+/** `need` is the role that the user must have in a tenant to be offered it. */
 type Need = Pick<TenantDialogProps, "need">;
 
 /** Takes the place of a view until the user has chosen a tenant. */

@@ -1,5 +1,5 @@
-/**
- * A message that one tab sends to the other tabs.
+/*
+ * Follows the arrivals (the outcomes of recent pushes), which the server sends as a stream.
  *
  * Over HTTP/1.1, a browser opens at most six connections to a server, for all tabs together. Tabs
  * therefore share one stream. A tab broadcasts every update that it receives, and closes its own
@@ -15,6 +15,7 @@ import { may, useConfig } from "../api/config.ts";
 import { ApiError, request } from "../api/http.ts";
 import { after, openedAtMs } from "../browser/clock.ts";
 
+/** A message that one tab sends to the other tabs. */
 interface Broadcast {
   readonly openedAtMs: number;
   readonly feed: ArrivalsFeed;
@@ -37,7 +38,7 @@ const POLLS_BETWEEN_STREAMS = 20;
 const SERVICE = "hearth.v1.ArrivalsService";
 export const arrivalsClient = createClient<typeof ArrivalsService>(SERVICE);
 
-/** Each message is preceded by a header: one byte of flags and a 32-bit length. */
+/** In a Connect stream, each message follows one byte of flags and a 32-bit length. */
 const HEADER_BYTES = 5;
 const END_OF_STREAM = 2;
 
@@ -126,6 +127,7 @@ async function stream(report: (feed: ArrivalsFeed) => void, signal: AbortSignal)
 /** Calls a server-streaming method with an empty request, using Connect's JSON encoding. */
 async function* callStream<Message>(path: string, signal: AbortSignal): AsyncGenerator<Message> {
   const headers = { "Content-Type": "application/connect+json" };
+  // The body is a header with no flags and the length 2, followed by the empty message `{}`.
   const response = await request(path, { method: "POST", headers, body: "\0\0\0\0\u0002{}", signal });
   const reader = response.body!.getReader();
   let buffered = new Uint8Array(0);

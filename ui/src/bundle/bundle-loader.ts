@@ -17,6 +17,7 @@ export class BundleLoader {
   readonly #packageDir: string;
   #bundle: Bundle | undefined;
   #loading: Promise<Bundle> | undefined;
+  /** The modification time of each source file at the last build, by path. */
   #inputs: ReadonlyMap<string, number> = new Map();
 
   constructor(packageDir = PACKAGE_DIR) {

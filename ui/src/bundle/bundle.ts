@@ -22,7 +22,10 @@ export interface Bundle {
   readonly manifest: Manifest;
 }
 
-/** The file names of the assets that the UI's page and the operator pages link to. */
+/**
+ * The file names of the assets that the HTML pages link to: the main UI's, and those for operators
+ * (see `OPERATOR_PAGES`).
+ */
 export interface Manifest {
   readonly script: string;
   /** The scripts that each view needs in addition to `script`. */

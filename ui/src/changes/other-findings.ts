@@ -2,8 +2,9 @@ import type { ChangeEvent } from "@hearth/findings";
 import { isRegression } from "@hearth/findings/verdicts";
 
 /**
- * An ongoing regression that shows in other profile types than the view's, such as a leak. An event
- * is a change in a service's usage, and its finding is the verdict on the code behind it.
+ * An ongoing regression that shows in other profile types than the one on screen, such as a memory
+ * leak while the user looks at CPU time. An event is a change in a service's usage, and its finding
+ * is the verdict on the code behind it.
  */
 export interface OtherFinding {
   readonly serviceName: string;

@@ -6,6 +6,7 @@ import { linkTo } from "../address/router.ts";
 import { useNow } from "../time/use-time-range.ts";
 import { Sentence } from "./finding-text.tsx";
 
+/** Links to an outlier: an instance that uses far more CPU time or memory than its peers. */
 export function OutlierLink({ outlier }: { readonly outlier: Outlier }): VNode {
   const { headline, detail } = describeOutlier(outlier, useNow());
   return (

@@ -57,8 +57,9 @@ export interface FindingScope {
 }
 
 /**
- * Loads the regressions in other profile types than CPU time, such as leaks and more waiting. Views
- * open on CPU time, so they show these regressions there. For other types, nothing is loaded.
+ * Loads the regressions in profile types other than CPU time, such as leaks and more waiting. Pages
+ * show CPU time by default, so that is where they mention these regressions. If the page shows
+ * another type, nothing is loaded.
  */
 export function useOtherFindings(scope: FindingScope | undefined): FindingsQuery<OtherFindings> {
   const isCpu = (id: string): boolean => profileType(id).isCpu;

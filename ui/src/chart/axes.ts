@@ -3,9 +3,12 @@ import type { TimeRange } from "@hearth/reports/text/time-range";
 import { formatClock, formatDay, zoneOffsetMs } from "@hearth/reports/text/times";
 import { DAY_MS, HOUR_MS } from "@hearth/runtime/time-units";
 
-const DISTANCES_MS = [0.25, 1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * 60_000);
+const TICK_GAPS_MS = [0.25, 1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * 60_000);
 
-/** Returns the steps that begin within a range. Each step begins at a multiple of its length. */
+/**
+ * Returns the steps of a chart that begin within a range. Each step begins at a multiple of its
+ * length. `intervalMs` is the usual time between two profiles.
+ */
 export function gridFor({ fromMs, toMs }: TimeRange, intervalMs: number): TimeGrid {
   const stepMs = stepFor(toMs - fromMs, intervalMs);
   const end = Math.ceil(toMs / stepMs);
@@ -40,7 +43,7 @@ export function timeTicks(
   maxCount: number,
 ): { timeMs: number; label: string }[] {
   const leastMs = (toMs - fromMs) / Math.max(1, maxCount);
-  const distanceMs = DISTANCES_MS.find((each) => each >= leastMs) ?? Math.ceil(leastMs / DAY_MS) * DAY_MS;
+  const distanceMs = TICK_GAPS_MS.find((each) => each >= leastMs) ?? Math.ceil(leastMs / DAY_MS) * DAY_MS;
   // Counting in local time keeps the ticks round when daylight saving time begins or ends. The
   // clock can go back within the range, so the count covers an hour more at both ends.
   const [localFromMs, localToMs] = [fromMs + zoneOffsetMs(fromMs), toMs + zoneOffsetMs(toMs)];

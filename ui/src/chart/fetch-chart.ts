@@ -27,6 +27,7 @@ export interface ChartRequest {
   readonly selection: Selection;
   /** The label that splits the chart, or "" for a single series. */
   readonly splitBy: string;
+  /** The time between two profiles of a process. */
   readonly intervalMs: number;
   /** Rates count from here: the range's start, or the tenant's first profile if that is later. */
   readonly ratesFromMs: number;
@@ -92,7 +93,10 @@ async function fetchLevels(
   });
 }
 
-/** Gauges don't add up, and a stack of instances would hide the one that differs. */
+/**
+ * Tells whether series are drawn as lines rather than stacked. Gauges don't add up, and stacking
+ * instances would hide the one that differs.
+ */
 function isDrawnAsLines({ selection, splitBy }: Pick<ChartRequest, "selection" | "splitBy">): boolean {
   return profileType(selection.typeId).isGauge || INSTANCE_LABELS.includes(splitBy);
 }

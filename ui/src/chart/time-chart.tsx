@@ -21,6 +21,7 @@ export interface TimeChartProps {
   readonly chart: ChartData;
   readonly type: ProfileType;
   readonly markers: readonly Marker[];
+  /** The part of the chart's time range that the user has selected. */
   readonly window: TimeRange | undefined;
   readonly onSelect: (window: TimeRange | undefined) => void;
 }
@@ -50,6 +51,7 @@ const KEY_STEPS: Readonly<Record<string, number>> = {
   End: Infinity,
 };
 
+/** A labeled vertical line, such as for a release. */
 interface Marker {
   readonly timeMs: number;
   readonly label: string;
@@ -59,7 +61,10 @@ interface Marker {
 const LABEL_WIDTH = 74;
 const CHARACTER_WIDTH = 6.5;
 
-/** Draws levels (values per second, or a gauge's means) over time, as lines or stacked areas. */
+/**
+ * Draws levels over time, as lines or stacked areas. A level is a value per second, or the mean of
+ * a gauge such as the live heap.
+ */
 export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartProps): VNode {
   const { grid } = chart;
   const ref = useRef<HTMLDivElement>(null);
@@ -140,6 +145,7 @@ function Layers({ layers, top, stepCount }: LayersProps): VNode {
   );
 }
 
+/** Returns the upper (1) or lower (-1) edge of the margin of error around a series. */
 function bandEdge({ levels, errors }: Series, direction: 1 | -1): number[] {
   return levels.map((level, step) => Math.max(0, level + direction * (errors?.[step] || 0)));
 }

@@ -38,7 +38,7 @@ interface Choices {
   readonly isLoading: boolean;
 }
 
-/** The usual time between profiles. This chart only serves to pick a time, so a guess will do. */
+/** The usual time between profiles. `SideChart` only serves to pick a time, so a guess will do. */
 const INTERVAL_MS = 15_000;
 
 export function CompareView(): VNode {
@@ -185,8 +185,9 @@ function useChoices(service: string, { a, b }: Sides): Choices {
     analysis("getLabelTotals", request, signal),
   );
   const changes = useChanges(service, a.selection.typeId, page);
-  // Prefer the sides that the server used to check the release, so that the number matches the
-  // other views. Those sides lack the user's filters, so they fit only if there are none.
+  // Prefer the sides that the server used to check the release, so that this view shows the same
+  // change as the release's finding. Those sides lack the user's filters, so they fit only if there
+  // are none.
   const newest = changes.data?.releases?.findLast(({ timeMs }) => timeMs >= page.fromMs);
   const releases =
     newest && filters.length === 0 ? pairOfRelease(newest, page) : releasePair(data?.labels ?? [], filters);

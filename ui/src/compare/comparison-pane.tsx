@@ -79,7 +79,8 @@ function Result({
   const hasWork = !type.isGauge && result.finding && evaluationOf(result.finding) !== "";
   const usual = hasWork ? "work" : "rate";
   const normalization = norm === "rate" || norm === "share" ? norm : usual;
-  // The changed calls cannot be searched or scaled, so those choices show the functions instead.
+  // The list "What changed" cannot be searched or scaled, so after a search or with another
+  // scaling, the default list is "All functions".
   const list = get("list", get("find") || normalization !== usual ? "all" : "calls");
   const scaling = scalingOf(result, { type, normalization });
   return (
@@ -176,7 +177,7 @@ interface ComparedLinesProps {
   readonly finding: Finding | undefined;
 }
 
-/** Shows the selected function's lines for each side. The `line` parameter refers to B. */
+/** Shows the selected function's lines for each side. The URL's `line` refers to side B. */
 function ComparedLines({ sides: { a, b }, finding }: ComparedLinesProps): VNode {
   const { get } = useAddress();
   const functionName = get("fn");

@@ -157,7 +157,10 @@ function MixedReleases({ sides: { a, b }, changes }: NoteProps): VNode | null {
   );
 }
 
-/** Tells whether a side has a release and its predecessor. A single pod usually has only one. */
+/**
+ * Tells whether a side has profiles of both a release and its predecessor. A side that is filtered
+ * to a single pod usually has only one of them.
+ */
 async function hasBothVersions(
   { filters, selection }: Side,
   release: Release,

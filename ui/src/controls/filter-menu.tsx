@@ -135,7 +135,7 @@ function FilterField({ value, onChange }: Pick<FilterMenuProps, "value" | "onCha
   const [draft, setDraft] = useState(value);
   const [submitted, setSubmitted] = useState(value);
   const close = useCloseMenu();
-  // The first time, this code arrives after the menu has opened and looked for a field to focus.
+  // This module loads on demand, so at first the menu opens before this field exists to get focus.
   useLayoutEffect(() => ref.current?.focus({ preventScroll: true }), []);
   const onSubmit = (event: Event): void => {
     event.preventDefault();

@@ -12,7 +12,7 @@ export interface SearchFieldProps {
   readonly children?: ComponentChildren;
 }
 
-/** Edits the `find` parameter. The `/` key focuses the field, and Escape clears it. */
+/** Edits the URL's `find` parameter. The `/` key focuses the field, and Escape clears it. */
 export function SearchField({ label, onEnter, children }: SearchFieldProps): VNode {
   const ref = useRef<HTMLInputElement>(null);
   const text = useAddress().get("find");

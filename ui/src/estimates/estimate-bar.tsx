@@ -64,7 +64,10 @@ export function Explanation({ calls, onClose }: CallsProps & { readonly onClose:
   );
 }
 
-/** Asks only about the oldest call, because a browser has few connections to spare. */
+/**
+ * Fetches the progress of only the oldest running call, because a browser has few connections to
+ * spare.
+ */
 async function fetchProgress(signal: AbortSignal): Promise<object> {
   const id = pendingLoads.value.flatMap(({ calls }) => calls).find((call) => call.runningId)?.runningId;
   return id ? (await request(`api/v1/query-progress?id=${id}`, { signal })).json() : {};

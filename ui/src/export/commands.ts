@@ -5,6 +5,7 @@ export interface Target {
   readonly url: string;
   /** The tenant to send, or an empty string if the server or a proxy decides. */
   readonly tenant: string;
+  /** Whether to ask for an exact result. Otherwise, the server may estimate a large query. */
   readonly isExact?: boolean;
 }
 

@@ -21,6 +21,7 @@ export function functionTable({ functions }: ProfileAnalysis, unit: string): Tab
   ];
 }
 
+/** A service's `level` is its usage per second, or for a gauge its mean per instance. */
 export function serviceTable(rows: readonly ServiceChanges[], { unit, isGauge }: ProfileType): Table {
   const levelUnit = `${unit} per ${isGauge ? "instance" : "second"}`;
   return [

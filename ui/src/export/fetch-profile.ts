@@ -24,7 +24,7 @@ export async function fetchProfile(
     return new Blob([dot]);
   }
   if (format === "pgo") {
-    // Unlike the RPC, this route fails if Go cannot use the profile.
+    // Unlike the RPC, this route fails if Go cannot use the profile for optimization (PGO).
     const { labelSelector: selector, start, end } = selectionFields(selection);
     const query = new URLSearchParams({ selector, from: String(start), until: String(end) });
     return await (await request(`api/v1/pgo?${query.toString()}`, { signal })).blob();

@@ -16,6 +16,7 @@ import type { SelectionFormat } from "./fetch-profile.ts";
 export function SelectionExports({ name, selection }: Named & { readonly selection: Selection }): VNode {
   const write = async (format: SelectionFormat, signal: AbortSignal): Promise<Blob> =>
     (await withReloadHint(import("./fetch-profile.ts"))).fetchProfile(selection, format, signal);
+  // `isExact` says that the user has asked for exact results instead of estimates.
   const target = { url: serverUrl(), tenant: chosenTenant.value, isExact: wantsExact() };
   const filters = filtersOf(selection);
   const span = findId(filters, SPAN_LABELS);

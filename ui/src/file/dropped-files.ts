@@ -25,7 +25,7 @@ export function acceptDroppedFiles(): void {
 
 async function takeDropped(files: readonly File[]): Promise<void> {
   const upload = onElfDrop.value;
-  // A folder cannot be read. The File view explains that.
+  // Reading a dropped folder fails. We pass it on to `openFile`, so that the page explains why.
   const start =
     upload &&
     (await files[0]!

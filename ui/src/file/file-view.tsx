@@ -43,7 +43,10 @@ export function FileView(): VNode {
   );
 }
 
-/** The command `open` serves a file beside the page, and names it in the page. */
+/**
+ * Loads the file that the CLI command `hearth open` serves at the relative URL `content`. The
+ * command puts its name and format into data attributes of the body.
+ */
 async function openServedFile(): Promise<void> {
   const { file: name, format } = document.body.dataset;
   if (!name || currentFile.value) return;

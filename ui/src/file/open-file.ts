@@ -16,7 +16,10 @@ export interface OpenFile {
 /** The file stays open while the user visits other views. */
 export const currentFile = new Store<OpenFile | undefined>(undefined);
 
-/** Replaces the current file, and switches to the File view. */
+/**
+ * Replaces the current file, and switches to the File view, which analyzes a local profile in the
+ * browser.
+ */
 export async function openFile(file: File, format?: FileFormat): Promise<void> {
   const previous = currentFile.value;
   const opening = { id: (previous?.id ?? 0) + 1, file, worker: new ProfileWorker() };

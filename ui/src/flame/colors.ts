@@ -20,7 +20,9 @@ export interface Palette {
   readonly mutedText: Rgb;
   /** The fill of the root, and of frames that did not change. */
   readonly neutral: Rgb;
+  /** The fill of frames that match the search. */
   readonly match: Rgb;
+  /** The fill of the "other" bar, which stands for small frames that were left out. */
   readonly other: Rgb;
   readonly hatching: Rgb;
   /** Fills from "much less" to "much more". */

@@ -235,6 +235,7 @@ function FrameDetails(props: FrameDetailsProps): VNode {
       </div>
     );
   }
+  // A bar can stand for a chain of nested calls that was folded (see `Layout`).
   const chain = [...tree.name.subarray(first[bar], last[bar]! + 1)];
   const { file, package: packageName } = scene.styles.describe(chain.at(-1)!);
   const origin = tree.owners[chain.at(-1)!]!;

@@ -30,6 +30,7 @@ const HIDDEN_WIDTH_PX = 1200;
 interface SceneInputs extends Pick<Scene, "rootLabel" | "rootTotal"> {
   readonly tree: FrameTree;
   readonly kind: "profile" | "callers" | "callees";
+  /** The frame that the user has zoomed in on, or `ROOT`. */
   readonly focus: number;
   readonly search: string;
   /** The functions that explain a change, the most important first. They are never folded. */
@@ -41,7 +42,10 @@ const LINE_STEP = 8;
 
 export interface FlameGraphProps extends SceneInputs, FrameActions {
   readonly format: Format;
-  /** Turning this off forgets which chains the user has unfolded. */
+  /**
+   * Whether a chain of frames with nearly the same width is drawn as one bar. Turning this off
+   * forgets which chains the user has unfolded.
+   */
   readonly isFolded: boolean;
   /**
    * Called when the user clicks an `other` bar, which stands for frames that the server left out.

@@ -16,11 +16,14 @@ export interface FrameTree extends Values, Pick<Graph, "names" | "owners"> {
   readonly name: Uint32Array;
   readonly parent: Uint32Array;
   readonly end: Uint32Array;
-  /** Side A of a comparison. The tree's own values are then side B. */
+  /** The older side (A) of a comparison. The tree's own values are then the newer side (B). */
   readonly baseline: Values | undefined;
   /** If the values are estimates, this is the most that one sample stands for. */
   readonly samplingInterval?: number | undefined;
-  /** Flags the frames that may be folded, because one callee has nearly all of their weight. */
+  /**
+   * Flags the frames that may be drawn in one bar with a callee, because that callee has nearly all
+   * of their weight.
+   */
   readonly isFoldable?: readonly boolean[];
 }
 

@@ -38,6 +38,7 @@ const MARGIN_PX = 6;
  * @param title - one or more lines of text that go above the graph.
  */
 export async function flameGraphImage(format: "png" | "svg", title: string): Promise<Blob> {
+  // A scene is one drawn graph. A graph of callers grows upwards, and goes above that of callees.
   const [top, ...rest] = [...visibleScenes].sort((a, b) => Number(b.growsUp) - Number(a.growsUp));
   if (!top) throw new Error("There is no flame graph on this page to export.");
   const estimate = leastPrecise(visibleCalls.value.flat().flatMap((call) => call.estimate ?? []));
@@ -94,6 +95,7 @@ function svgDocument(scenes: readonly [Scene, ...Scene[]], title: string, measur
   );
   let { heightPx } = caption;
   for (const scene of scenes) {
+    // Bar 0 is the root, which a graph of callers leaves out.
     for (let bar = Number(scene.growsUp); bar < scene.layout.barCount; bar++) {
       bars.push(barElement(scene, bar, heightPx + barTopPx(scene, bar), measure));
     }

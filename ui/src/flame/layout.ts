@@ -2,6 +2,7 @@ import { childrenOf, type FrameTree, largestOf, ROOT, weightOf } from "./frame-t
 
 /** Bars narrower than this share a pixel with their neighbors. */
 const MIN_BAR_PX = 0.6;
+/** A chain of nested calls is folded into one bar only if it has at least this many frames. */
 const MIN_CHAIN_LENGTH = 3;
 /** The last frame of a folded chain keeps at least this share of the first frame's weight. */
 const MIN_CHAIN_SHARE = 0.8;

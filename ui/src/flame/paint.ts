@@ -27,7 +27,7 @@ const MIN_HATCHED_PX = 3;
 
 const characterWidthsPx: number[] = [];
 
-/** The part of a scene to paint. */
+/** The part of a scene to paint. A line is a row of bars, counted from the top (see `lineOf`). */
 export interface Viewport {
   readonly firstLine: number;
   readonly lineCount: number;

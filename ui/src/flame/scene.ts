@@ -11,7 +11,7 @@ const MIN_LABELED_PX = 24;
 const PADDING_PX = 5;
 const SHARE_WIDTH_PX = 64;
 const MIN_LABELED_SHARE = 0.02;
-/** A frame stays gray if its change is at most this fraction of side A's total. */
+/** In a comparison, a frame stays gray if it changed by at most this share of the old total. */
 const MIN_COLORED_CHANGE = 0.01;
 const FADED_OPACITY = 0.28;
 const ANCESTOR_OPACITY = 0.55;
@@ -196,8 +196,8 @@ function shareText({ layout, rootTotal }: Scene, bar: number): string {
 }
 
 /**
- * Returns the first of `forms` that fits. If none does, returns the beginning of the last form, or
- * nothing when that beginning would be too short to read.
+ * Returns the first of `forms` (spellings of a name, from longest to shortest) that fits. If none
+ * does, returns the beginning of the last form, or nothing when that would be too short to read.
  */
 function fitText(forms: readonly string[], availablePx: number, measure: Measure): string {
   const fitting = forms.find((form) => measure(form) <= availablePx);

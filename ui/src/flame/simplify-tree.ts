@@ -17,7 +17,10 @@ import {
   type Values,
 } from "./frame-tree.ts";
 
-/** A frame can be folded if one of its callees has at least this share of its weight. */
+/**
+ * A frame can be folded (share a bar with a callee) if that callee has at least this share of its
+ * width.
+ */
 const MIN_PASSED_SHARE = 0.9;
 
 /**

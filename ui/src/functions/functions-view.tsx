@@ -112,7 +112,8 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
     value: amount,
   }));
   const visible = useShowsIdle() || search ? functions : [...busy.rows];
-  // Totals overlap, and a worker loop's includes the work it runs, so they don't sum to idle time.
+  // With the measure `total`, rows overlap, and an idle worker loop's total includes the work that
+  // it runs. The hidden rows then don't add up to the idle time, so the note gives no number.
   const note = measure === "total" ? "Idle frames are set aside, but included in totals." : busy.note;
   const priceFlag = top.totalMonthlyCost === undefined && PRICE_FLAGS[unit];
   if (functions.length === 0)

@@ -6,8 +6,9 @@ import type { ProfileType } from "@hearth/reports/text/profile-types";
 export type Ranking = Json<ListTopFunctionsResponse>;
 
 /**
- * Combines the rankings of types that measure the same thing, such as the live heaps of Go and
- * Node.js. The result keeps the server's row limit, because rows below it may be missing.
+ * Combines the rankings of profile types that measure the same thing, such as the live heaps of Go
+ * and Node.js. If the server has cut a ranking short, the result is cut to the same length, because
+ * functions further down may be missing.
  */
 export function combineRankings(rankings: readonly Ranking[]): Ranking {
   const rows = rankings.flatMap(({ functions = [] }) => functions);

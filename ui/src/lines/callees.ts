@@ -28,7 +28,10 @@ export interface ListedCallee {
   readonly isNew: boolean;
 }
 
-/** A smaller call may be missing from the previous version just because it was never sampled. */
+/**
+ * A call counts as new only from this share of the profile on. A smaller one may be missing from
+ * the previous version just because it was never sampled.
+ */
 const MIN_NEW_SHARE = 0.01;
 
 /**
@@ -50,7 +53,7 @@ export function causesIn(
     .filter((cause) => cause.functionName === functionName);
 }
 
-/** Lists the calls of a line. A blamed call comes first, even if another one is larger. */
+/** Lists the calls of a line. One that caused a regression comes first, even if it is smaller. */
 export function listCallees(
   cost: LineCost,
   { version, previous, causes, samplingInterval }: CallContext,

@@ -1,7 +1,7 @@
 /**
  * Handles the OAuth callback from GitHub, which redirects to the start page with a code. The tab's
- * session storage keeps the state meanwhile. This module is in the main script, so it has only what
- * must happen before the router starts.
+ * session storage keeps the state meanwhile. This module is in the bundle that every visit loads,
+ * so it has only what must happen before the router starts.
  */
 export const PENDING_SIGN_IN_KEY = "hearth.github-trip";
 

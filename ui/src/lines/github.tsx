@@ -13,7 +13,7 @@ export interface SourceFile {
   readonly text: string;
   /** The file's page, if it comes from GitHub. */
   readonly url?: string;
-  /** The file's path, if it comes from the user's folder. */
+  /** The file's path, if it comes from a folder on the user's computer. */
   readonly path?: string;
 }
 

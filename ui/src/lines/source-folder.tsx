@@ -1,7 +1,7 @@
 /*
- * Shows source from a folder that the user picks. The page keeps only the browser's handles of its
- * source files, and reads a file when it is shown. No name or content goes into a request. We use a
- * file input, because `showDirectoryPicker` needs both Chromium and HTTPS.
+ * Shows source code from a folder that the user picks. The page keeps only the browser's handles of
+ * its source files, and reads a file when it is shown. No name or content goes into a request. We
+ * use a file input, because `showDirectoryPicker` needs both Chromium and HTTPS.
  */
 import { MAX_SOURCE_BYTES } from "@hearth/reports/text/source-listing";
 import { isSourceFile, matchPaths, segmentsOf, type ProfiledFile } from "@hearth/reports/text/source-paths";
@@ -13,7 +13,7 @@ import { Store, useStore } from "../browser/store.ts";
 import type { SourceFile } from "./github.tsx";
 
 interface SourceFolder {
-  /** Each pick has its own ID, so that no cached file of an earlier one is shown. */
+  /** Changes whenever a folder is picked, so that no cached file of an earlier folder is shown. */
   readonly id: number;
   readonly name: string;
   readonly filesByName: Promise<ReadonlyMap<string, readonly File[]>>;

@@ -12,7 +12,7 @@ export const PLACEHOLDERS = ["path", "line", "ref", "repository", "service"] as 
 
 type LinkValues = Readonly<Record<(typeof PLACEHOLDERS)[number], string>>;
 
-/** Images usually have the program in one of these folders. */
+/** Container images usually have the program in one of these folders. */
 const USUAL_FOLDERS = ["/app", "/build", "/code", "/src", "/srv", "/usr/src/app", "/workspace"];
 const PLACEHOLDER = /\{(\w*)\}/gu;
 

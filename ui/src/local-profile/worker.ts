@@ -9,6 +9,7 @@ import type { TypedCallTree } from "@hearth/formats";
 import { readFile, type FileOptions } from "@hearth/formats/local-file";
 import { writeStacks, type StackFormat } from "@hearth/formats/output/stacks";
 
+/** The call trees of the open file, one per sample type. `index` below is a position in it. */
 let opened: readonly TypedCallTree[] = [];
 /** The trees with normalized function names, for analysis. Exports use the names in `opened`. */
 let identified: WeightedCallTree[] = [];

@@ -19,6 +19,7 @@ export interface OwnCodeDialogProps {
   readonly onClose: () => void;
 }
 
+/** Lets the user correct which code counts as the application's own, as opposed to libraries. */
 export function OwnCodeDialog({ result, onClose }: OwnCodeDialogProps): VNode {
   const { prefixes, inferredPrefixes, rule } = result.ownCode;
   const [text, setText] = useState(prefixes.join("\n"));

@@ -19,7 +19,8 @@ export function useOwnCodePrefixes(): readonly string[] | undefined {
 
 /** Adds a prefix to the tenant's own code, or takes it out, and leaves all other code as it is. */
 export async function setOwnCode(prefix: string, isOwn: boolean): Promise<void> {
-  // The longest prefix wins, so earlier corrections of a part of this code have to go.
+  // `+` marks a prefix as own code, and `-` as foreign. The longest match wins, so we drop the
+  // entries that say the opposite about this code or a part of it.
   const kept = (await fetchPrefixes()).filter(
     (entry) => entry.startsWith("-") !== isOwn || !entry.replace(/^[+-]/u, "").startsWith(prefix),
   );

@@ -17,7 +17,10 @@ import { ownShareOf } from "./own-share.ts";
 import { FunctionMenuItems } from "./stack-filter-controls.tsx";
 import type { Analysis } from "./use-analysis.ts";
 
-/** The list opens on "Your code" only if own code is on at least this share of the stacks. */
+/**
+ * The list opens on "Your code" only if the application's own code, as opposed to libraries and the
+ * runtime, is on at least this share of the stacks.
+ */
 const MIN_OWN_SHARE = 0.05;
 
 export interface FunctionListProps {
@@ -33,6 +36,7 @@ export function FunctionList(props: FunctionListProps): VNode {
   const { get } = useAddress();
   const { versionCount = 1 } = props;
   const { total, selfByOwner } = props.analysis.result;
+  // Leaves out the functions in which threads only wait for work.
   const busy = useMemo(() => withoutIdleRows(props.analysis.result), [props.analysis]);
   const isSearch = props.listed !== props.analysis.result;
   const listed = useShowsIdle() || isSearch ? props.listed : busy.analysis;

@@ -36,7 +36,10 @@ import type { Analysis } from "./use-analysis.ts";
  * Where zooming would load nothing more, the click raises the node limit instead.
  */
 const MAX_NODES = 65_536;
-/** A `focus` parameter with this prefix refers to a frame in the graph of callers. */
+/**
+ * The URL parameter `focus` names the frame that is zoomed in on. With this prefix, the frame is in
+ * the graph of callers.
+ */
 const CALLERS_PREFIX = "-";
 
 export interface GraphPaneProps {
@@ -51,7 +54,7 @@ export interface GraphPaneProps {
    * hides them, and scrolls to the first one.
    */
   readonly causes?: readonly string[] | undefined;
-  /** The selected function's lines. A local file has none. */
+  /** The listing of the selected function's source lines. A profile from a local file has none. */
   readonly lines?: VNode | undefined;
 }
 
@@ -92,7 +95,7 @@ function WholeGraph(props: GraphPaneProps): VNode {
     const causes = new Set(props.causes);
     return withoutIdle(tree, (name) => isMatch?.(name) || causes.has(tree.names[name]!));
   }, [tree, search, props.causes?.join("\n")]);
-  // A link can zoom in on an idle frame.
+  // A link can zoom in on an idle frame (one that only waits for work), which we must then show.
   const isFocusIdle = useMemo(() => weightOf(busy.tree, findFocus(tree, id) ?? ROOT) === 0, [busy, id]);
   const visible = useShowsIdle() || isFocusIdle ? tree : busy.tree;
   // An exported picture has no note, so its root says that something is missing.
@@ -262,7 +265,10 @@ function showWholeGraph(): void {
   setParams({ focus: "", fn: "", tab: "", line: "", version: "" });
 }
 
-/** Tells whether the flame graph folds chains of calls, which it does by default. */
+/**
+ * Tells whether the flame graph folds chains, as it does by default. A chain is a run of frames in
+ * which each callee has nearly all of its caller's cost. Folded, it takes one row.
+ */
 function useIsFolded(): boolean {
   return useAddress().get("frames") !== "all";
 }

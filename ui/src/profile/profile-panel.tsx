@@ -40,10 +40,13 @@ export interface ProfilePanelProps {
    */
   readonly gaugeTotal?: number | undefined;
   /**
-   * The sum that `gaugeTotal` stands for, if a filter has removed a part of it from the profile.
+   * If a filter has removed some stacks, the profile's total without that filter. It corresponds to
+   * `gaugeTotal`.
    */
   readonly unfilteredTotal?: number | undefined;
-  /** Adds a "Labels" tab on phones. The view shows the labels while `panes` is `labels`. */
+  /**
+   * Adds a "Labels" tab on phones. The caller shows the labels while the URL has `panes=labels`.
+   */
   readonly hasLabelsTab?: boolean;
   /** How many versions of the service the profile adds up. */
   readonly versionCount?: number | undefined;

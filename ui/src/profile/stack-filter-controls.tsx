@@ -14,7 +14,10 @@ import {
   stackFilterOf,
 } from "../selection/selection.ts";
 
-/** The items that the menus of frames and rows offer for a function in stored profiles. */
+/**
+ * The items that the context menus of flame graph frames and table rows offer for a function, if
+ * the profiles are stored on the server.
+ */
 export function FunctionMenuItems({ name }: { readonly name: string }): VNode {
   const showsGraph = currentAddress.value.get("panes") === "table" && { panes: "" };
   const record = (): void =>

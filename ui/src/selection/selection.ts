@@ -41,7 +41,7 @@ const SEPARATOR = "\n";
 
 /**
  * Converts a selection to the fields of a querier.v1 request, whose range includes both ends. The
- * request ignores the filters on functions, spans and traces.
+ * selection's filters on functions, span IDs and trace IDs are left out.
  */
 export function selectionFields(selection: Selection): SelectionFields {
   const { typeId, selector, fromMs, toMs } = withoutIds(selection);

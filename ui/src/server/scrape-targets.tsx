@@ -32,7 +32,10 @@ export function scrapeProblem({ failingCount, problems }: TargetList): string | 
   return failingCount || problems ? "Some targets cannot be scraped" : undefined;
 }
 
-/** Lists each program with the results of its profiles. It shows nothing if nothing is scraped. */
+/**
+ * Lists each scraped instance with the state of its targets (one per kind of profile, such as CPU
+ * or heap). It shows nothing if nothing is scraped.
+ */
 export function ScrapeTargets({ list }: { readonly list: TargetList }): VNode | null {
   const { targets = [], targetCount = 0, failingCount, problems = [], jobs, nowMs } = list;
   if (!jobs && problems.length === 0) return null;

@@ -1,6 +1,8 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 
+// In this file, `data-volatile` marks content that screenshot tests ignore.
+
 const INITIAL_ROWS = 15;
 
 export function Section({

@@ -17,6 +17,7 @@ import { Stages } from "./stages.tsx";
 import { LastArrivals, Limits, RecordingRules, Rejections, useRules } from "./tenant-sections.tsx";
 import "./server.css";
 
+/** The UI's "Server" tab, which shows whether Hearth is healthy and profiles are arriving. */
 export function ServerView(): VNode {
   return (
     <Pane query={useQuery(["served pages"], fetchServedPages)}>{(pages) => <Status pages={pages} />}</Pane>

@@ -4,6 +4,7 @@ import type { VNode } from "preact";
 
 import { Sparkline } from "../chart/sparkline.tsx";
 
+/** The cluster's metrics at one point in time. */
 type Point = NonNullable<Cluster["current"]>;
 
 interface Stage {
@@ -60,6 +61,7 @@ const STAGES: readonly Stage[] = [
 /** Shows the four stages in the life of a profile, each with a chart of the past hour. */
 export function Stages({ cluster }: { readonly cluster: Cluster }): VNode {
   const { points = [], current = {} } = cluster;
+  // `data-volatile` marks content that screenshot tests ignore.
   return (
     <div class="stages" data-volatile>
       {STAGES.map(({ title, unit, measure, facts, components }) => (

@@ -118,7 +118,7 @@ export function Limits(): VNode {
   );
 }
 
-/** Rules belong to one tenant, so nothing is loaded while several are selected. */
+/** Rules belong to one tenant, so nothing is loaded while several are selected (as `a|b`). */
 export function useRules(): Query<RuleStatuses> {
   const { tenant } = useConfig();
   const key = may("read") && !tenant.includes("|") ? (["rules"] as const) : undefined;

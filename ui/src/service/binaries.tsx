@@ -35,7 +35,7 @@ const client = createClient<typeof DebuginfoService>(SERVICE);
 
 /** Linkers put the build ID at the start of a file, so that core dumps contain it. */
 const SEARCHED_BYTES = 1 << 16;
-/** The header of the ELF note `NT_GNU_BUILD_ID` in hexadecimal. It has the ID's length. */
+/** The header of the ELF note `NT_GNU_BUILD_ID` in hexadecimal. The group is the ID's length. */
 const BUILD_ID_NOTE = /^(?:.{8})*?04000000(..)00000003000000474e5500/u;
 /** Queries notice the symbol index of a newly uploaded file within this time. */
 const POLL_MS = 3_000;
@@ -191,6 +191,7 @@ async function waitForIndex(buildId: string, load: () => Promise<BinaryList>): P
 async function buildIdOf(file: File): Promise<string | undefined> {
   const bytes = new Uint8Array(await file.slice(0, SEARCHED_BYTES).arrayBuffer());
   const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  // Every ELF file starts with the bytes "\x7fELF".
   const note = hex.startsWith("7f454c46") ? BUILD_ID_NOTE.exec(hex) : null;
   return note ? hex.slice(note[0].length, note[0].length + 2 * Number.parseInt(note[1]!, 16)) : undefined;
 }

@@ -189,6 +189,7 @@ function Explanation({ service, peak }: ServiceProps & { readonly peak: PeakExpl
   const { summary, labels, difference } = peak;
   const nowMs = useNow();
   const { headline, detail } = splitStatement(summary);
+  // `b` is the time of the peak, and `a` the baseline that it is compared with.
   const [a, b] = [peak.a, peak.b].map((side) => side && { fromMs: side.startMs, toMs: side.endMs });
   const added = labels.map(({ name, values }) => anyOf(name, values));
   const narrowed = {

@@ -22,6 +22,7 @@ import type { Service, ServiceProps } from "./use-service.ts";
 const BlindSpotNote = onDemand(async () => (await import("./notes.tsx")).BlindSpotNote);
 const ProfileList = onDemand(async () => (await import("../samples/profile-list.tsx")).ProfileList);
 
+/** Shows a service's usage over time. `window` is the part of the chart that the user selected. */
 export function ChartPane({ service }: ServiceProps): VNode {
   const { window, chart, changes } = service;
   const { get } = useAddress();

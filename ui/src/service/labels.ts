@@ -29,7 +29,10 @@ export function groupLabels(
   return { varying, constant };
 }
 
-/** Interprets the `by` parameter. By default, the chart is split if several versions ran. */
+/**
+ * Returns the label by which the chart is split, or "" for none. `by` is the URL parameter. Without
+ * it, the chart is split by version if several versions ran.
+ */
 export function splitLabel(by: string, labels: readonly LabelTotals[]): string {
   if (by) return by === "none" ? "" : by;
   return versionsOf(labels)?.name ?? "";

@@ -23,7 +23,7 @@ const MAX_LENGTH_MS = 3 * 3_600_000;
 
 const Binaries = onDemand(async () => (await import("./binaries.tsx")).Binaries);
 
-/** How each SDK sets the label. */
+/** How each SDK sets the label `version`. */
 const VERSION_SETTINGS = new Map([
   ["Go", 'Tags: map[string]string{"version": "1.0.0"}'],
   ["Java", "PYROSCOPE_LABELS=version=1.0.0"],
@@ -37,6 +37,7 @@ const VERSION_SETTINGS = new Map([
 export function MissingSymbols({ service: { name, range, selection } }: ServiceProps): VNode | null {
   // The dialog is open while there is a list of dropped files, even an empty one.
   const [dropped, setDropped] = useState<readonly File[]>();
+  // A query of several tenants joins their IDs with "|".
   const isOneTenant = !useConfig().tenant.includes("|");
   const toMs = Math.min(range.toMs, Math.max(selection.toMs, range.fromMs + MAX_LENGTH_MS));
   const request = {
@@ -70,7 +71,7 @@ export function MissingSymbols({ service: { name, range, selection } }: ServiceP
   );
 }
 
-/** Links to the Server view if the service's data is incomplete because pushes were rejected. */
+/** Links to the status page if the service's data is incomplete because pushes were rejected. */
 export function RejectedProfiles({ serviceName }: { readonly serviceName: string }): VNode | null {
   const { data } = useQuery(["rejections", serviceName], (signal) =>
     arrivalsClient("listArrivals", { serviceName, outcome: "ARRIVAL_OUTCOME_REJECTED" }, signal),

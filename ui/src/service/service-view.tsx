@@ -38,6 +38,7 @@ const RejectedProfiles = onDemand(async () => (await import("./notes.tsx")).Reje
 const SourceNote = onDemand(async () => (await import("./notes.tsx")).SourceNote);
 const ReleaseList = onDemand(async () => (await import("./release-list.tsx")).ReleaseList);
 
+/** The page of one service: a chart of its usage, its flame graph and its labels. */
 export function ServiceView(): VNode {
   const service = useService();
   // Load the code of the notices in parallel with the totals, to avoid a layout shift.
@@ -108,8 +109,9 @@ function ContextBar({ service }: ServiceProps): VNode {
 }
 
 /**
- * Returns the times for the Compare view. Side B is the selected window or the peak. Side A is the
- * ordinary time that the server compared it with, or else the time just before the window.
+ * Returns the URL parameters for the two time ranges of the Compare page. Side B is the window that
+ * the user selected in the chart, or else the chart's peak. Side A is the ordinary time that the
+ * server compared it with, or else the time just before the window.
  */
 function comparedTimes({ window, peak }: Service): Params {
   const { a, b, difference } = (!peak.isLoading && peak.data) || {};

@@ -49,7 +49,7 @@ export interface ServiceChart extends SplitChart {
   readonly functionName?: string;
 }
 
-/** The state of the Service view, and the data that its upper half shows. */
+/** The state of the Service view (the page of one service), and the data for its upper half. */
 export interface Service {
   readonly name: string;
   readonly filters: readonly Filter[];
@@ -88,9 +88,9 @@ export function useService(): Service {
   const matchers = formatFilters(labelFilters(filters));
   const whole = { typeId: get("type", CPU_TYPE_ID), selector: selectorOf(name, filters), ...range };
   const filter = stackFilterOf(address);
-  const isPart = window !== undefined || findId(filters, ID_LABELS) !== undefined;
+  const isNarrowed = window !== undefined || findId(filters, ID_LABELS) !== undefined;
   const rangeTotals = useTotals(withoutIds(whole));
-  const partTotals = useTotals(isPart ? { ...whole, ...window } : undefined);
+  const narrowTotals = useTotals(isNarrowed ? { ...whole, ...window } : undefined);
   // The chart keeps showing the surroundings of a window or a single profile.
   const charted = withoutIds({ ...whole, filter }, [PROFILE_ID]);
   const chart = useHistory(useChart(rangeTotals, get("by")), charted);
@@ -109,7 +109,9 @@ export function useService(): Service {
     range,
     window,
     selection: { ...whole, ...window, filter },
-    selectionTotals: isPart ? { ...partTotals, data: partTotals.data ?? rangeTotals.data } : rangeTotals,
+    selectionTotals: isNarrowed
+      ? { ...narrowTotals, data: narrowTotals.data ?? rangeTotals.data }
+      : rangeTotals,
     rangeTotals,
     chart,
     peak: usePeak(wantsPeak && canExplain ? whole : undefined, window),
@@ -148,7 +150,7 @@ function useTotals(wanted: Selection | undefined): Query<Totals> {
   });
 }
 
-/** Loads the chart after the totals, which determine its step and its default split. */
+/** Loads the chart after the totals, which determine its step and its default `splitBy` label. */
 function useChart({ data: totals, isLoading }: Query<Totals>, by: string): Query<ServiceChart> {
   const nowMs = useNow();
   const request = totals?.usage && {
@@ -168,7 +170,10 @@ function useChart({ data: totals, isLoading }: Query<Totals>, by: string): Query
   return { ...query, isLoading: isLoading || query.isLoading };
 }
 
-/** Replaces the chart of all stacks if the URL selects some of them, or asks for top functions. */
+/**
+ * Returns `base`, the chart of all stacks, unless the URL narrows it to a function or a span, has a
+ * stack filter, or asks for the top functions. In those cases, it loads that chart instead.
+ */
 function useHistory(base: Query<ServiceChart>, selection: Selection): Query<ServiceChart> {
   const { get } = useAddress();
   const functionName = get("fn");

@@ -26,13 +26,14 @@ export interface ServiceInfo {
 export interface ServiceRow extends ServiceInfo, ServiceChanges {
   /** The profile type that the numbers belong to. */
   readonly typeId: string;
+  /** Ongoing regressions in other profile types, such as a leak. */
   readonly findings?: readonly OtherFinding[];
   readonly outliers?: readonly Outlier[];
 }
 
 export interface Overview {
   readonly rows: readonly ServiceRow[];
-  /** The services that sent only other types of profiles. */
+  /** The services that have no profiles of the type that is shown. */
   readonly others: readonly ServiceInfo[];
   /** The median change of all services since the previous period, as a fraction. */
   readonly fleetChange: number;

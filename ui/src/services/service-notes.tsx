@@ -15,7 +15,7 @@ const MAX_NAMED = 20;
 
 interface NotesProps {
   readonly overview: LoadedOverview;
-  /** The rows on screen, and the matching services that have none. */
+  /** The rows on screen. `others` are the matching services that lack the table's profile type. */
   readonly rows: readonly ServiceRow[];
   readonly others: readonly ServiceInfo[];
   readonly outliers: Query<OutlierReport>;

@@ -42,7 +42,9 @@ const OutlierLink = onDemand(async () => (await import("../changes/outlier-link.
 const INITIAL_ROWS = 100;
 const MAX_OUTLIERS = 3;
 
-/** Services with a smaller share are too narrow to see, so they are drawn as one segment. */
+/**
+ * Services with a smaller share would be too narrow in {@link ShareBar}, so it draws them as one.
+ */
 const MIN_SHARE = 0.004;
 
 /** The service whose table row is under the pointer. */
@@ -338,6 +340,7 @@ function withGaps(points: readonly number[]): number[] {
   return points.map((level) => (level === NO_PROFILES ? NaN : level));
 }
 
+/** @param heat - from -1 (the usage fell) to 1 (it rose). See `heatOf`. */
 function heatColor(heat: number): string {
   const percent = heat === 0 ? 0 : 10 + 90 * Math.abs(heat);
   return `color-mix(in oklab, var(${heat > 0 ? "--hottest" : "--coldest"}) ${percent}%, var(--bar))`;

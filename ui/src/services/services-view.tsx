@@ -28,7 +28,7 @@ export function ServicesView(): VNode {
 }
 
 function ServiceList(): VNode {
-  // The code of the list loads while its data does, and the other views don't need it.
+  // Only this view needs the list's code, so we load it here, in parallel with the list's data.
   useLayoutEffect(Services.preload, []);
   const typeId = useAddress().get("type");
   const range = useTimeRange();

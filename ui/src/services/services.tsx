@@ -45,6 +45,7 @@ export function Services({ overview, findings, outliers, status }: ServicesProps
   const search = get("find");
   const listed = withFindings(overview, findings, outliers.data?.outliers);
   const rows = sortRows(listed.rows, get("sort")).filter((row) => matchesSearch(row, search));
+  // The services that sent only other types of profiles.
   const others = listed.others.filter((service) => matchesSearch(service, search));
   const matches = [...rows, ...others];
   const best = matches.find(({ serviceName }) => serviceName === search) ?? matches[0];

@@ -14,7 +14,10 @@ interface ExcludedFrame {
   readonly cores: number;
 }
 
-/** Sampling has a cost even while a thread waits. The last three entries belong to compilers. */
+/**
+ * The profiler uses some CPU time even while a thread waits. The last three entries belong to
+ * compilers.
+ */
 const EXCLUDED_FRAMES: readonly ExcludedFrame[] = [
   { name: "(idle)", file: "", cores: 0.1 },
   { name: "spawnSync", file: "node:internal/child_process", cores: 0.1 },
@@ -31,9 +34,9 @@ const COMPILING: ExcludedFrame = { name: "", file: "", cores: 1 };
 
 /**
  * Joins the profiles of several threads into one, in which they follow each other. V8 samples a
- * thread while it waits too. Those samples are left out, or each parent would repeat the time of
- * its children. We also leave out the compiling of TypeScript, which depends on the state of a
- * cache.
+ * thread while it waits too. Those samples are left out, or a process that waits for its children
+ * would repeat their time. We also leave out the compiling of TypeScript, which depends on the
+ * state of a cache.
  */
 export class JoinedProfile {
   readonly #nodes = new Map<string, JoinedNode>();

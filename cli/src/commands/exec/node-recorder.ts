@@ -1,13 +1,17 @@
 /*
- * This script is loaded into every Node.js process and thread of a run, through `NODE_OPTIONS`. It
- * uses the inspector, because Node.js 20 rejects `--cpu-prof` in that variable, and because only
- * the running process knows the source maps of code that was compiled in memory.
+ * This script is loaded into every Node.js process and thread that the `exec` command starts,
+ * through `NODE_OPTIONS`. It uses the inspector, because Node.js 20 rejects `--cpu-prof` in that
+ * variable, and because only the running process knows the source maps of code that was compiled in
+ * memory.
  *
  * Each thread creates `PID-THREAD.running` beside the script, and removes it once it has written a
  * `ThreadRecord`. The script is text, since it runs in the user's version of Node.js.
  */
 
-/** The part of V8's CPU profile that we use. Lines and columns start at 0, except in ticks. */
+/**
+ * The part of V8's CPU profile that we use. Lines and columns start at 0, except in
+ * `positionTicks`.
+ */
 export interface CpuProfile {
   /** A node comes before its children. */
   readonly nodes: readonly CpuNode[];
@@ -47,10 +51,10 @@ export const RECORDER_FILE = "hearth-recorder.cjs";
 
 /*
  * To save its profile, a process must catch the signals that would end it. But a handler runs only
- * when the event loop turns, so an endless loop would ignore them. This second thread receives them
- * too, interrupts a main thread that does not react, and then lets the signal take its course.
- * Node.js has no public way to receive signals in a thread. If this one fails, only the handler
- * acts.
+ * when the event loop turns, so an endless loop would ignore them. This script runs in a second
+ * thread, which receives the signals too, interrupts a main thread that does not react, and then
+ * lets the signal take its course. Node.js has no public way to receive signals in a thread. If the
+ * internal binding that we use fails, only the handler acts.
  */
 const SIGNAL_WATCH = String.raw`
 const { parentPort, workerData: { names, state, SEEN, RELEASED, timeoutMs } } = require("worker_threads");

@@ -1,4 +1,4 @@
-/** Collects what the recorder has left behind in the Node.js processes of one run. */
+/** Collects the files that `node-recorder.ts` wrote in the Node.js processes of a `hearth exec`. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { systemClock } from "@hearth/runtime";
@@ -42,7 +42,7 @@ export async function collectNodeRun(run: EndedRun): Promise<Partial<Recording>>
     micros.busy += busyMicros;
     micros.overhead += overheadMicros;
   }
-  // Launchers, the start of Node.js and the profiler itself are not the program's work.
+  // Launchers such as npm, the start of Node.js and the profiler are not the program's work.
   let [profiledNanos, runNanos, knownNanos] = [0, 0, 0];
   for (const { total, recorded, busy, overhead } of processes.values()) {
     // Without CPU times per thread, `busy` includes wall-clock time of workers, so it is capped.
@@ -89,6 +89,7 @@ async function startingPids(folder: string): Promise<number[]> {
   return pids;
 }
 
+/** Returns the processes whose main thread (number 0) has not saved its profile yet. */
 function unsavedPids(names: readonly string[]): number[] {
   return names.filter((name) => name.endsWith("-0.running")).map((name) => Number.parseInt(name, 10));
 }

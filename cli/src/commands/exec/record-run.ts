@@ -102,6 +102,7 @@ async function runToEnd(
   let signalCount = 0;
   let passedSignal: NodeJS.Signals | undefined;
   const pass = (signal: NodeJS.Signals): void => {
+    // The third signal kills a program that has ignored the first two.
     if (++signalCount > 2) child.kill("SIGKILL");
     // A terminal has already sent Ctrl-C to the program too.
     else if (signal !== "SIGINT" || !host.stdin.isTTY) child.kill((passedSignal = signal));

@@ -11,7 +11,7 @@ export class SourceMaps {
   readonly warnings: string[] = [];
   readonly #maps = new Map<string, { mapUrl: string | undefined; map: TraceMap | undefined }>();
 
-  /** @param mapUrl - is undefined if V8 has already forgotten the script. */
+  /** @param mapUrl - the URL of the script's source map, or undefined if V8 has forgotten it. */
   apply(node: CpuNode, mapUrl: string | undefined): CpuNode {
     const { url } = node.callFrame;
     let known = this.#maps.get(url);
@@ -29,6 +29,7 @@ export class SourceMaps {
       const isInline = mapUrl.startsWith("data:");
       const base = new URL(isInline ? script : mapUrl, script);
       const map = new FlattenMap(isInline ? decodeDataUrl(mapUrl) : readFileSync(base, "utf8"), base.href);
+      // Decode now, so that invalid mappings throw here.
       decodedMappings(map);
       return map;
     } catch (error) {
@@ -62,8 +63,9 @@ function mapped(node: CpuNode, map: TraceMap): CpuNode {
       lineNumber: start.line - 1,
       columnNumber: start.column,
     },
-    // Ticks have no column. On the function's first line, which may be all of a minified file, we
-    // can therefore name only its start.
+    // V8 counts ticks (samples) by line, without a column, so we map the start of each line. Ticks
+    // on the function's first line, which may be all of a minified file, go to the function's
+    // start.
     positionTicks: positionTicks.flatMap(({ line, ticks }) => {
       const column = decodedMappings(map)[line - 1]?.[0]?.[0];
       if (column === undefined) return [];
@@ -80,6 +82,7 @@ function mapped(node: CpuNode, map: TraceMap): CpuNode {
 function originalName({ functionName, lineNumber, columnNumber }: CpuNode["callFrame"], map: TraceMap) {
   if (!/^[\w$]+$/u.test(functionName)) return undefined;
   const column = columnNumber - functionName.length;
+  // A mapping has its generated column at index 0, and the index of its name, if any, at index 4.
   const index = decodedMappings(map)[lineNumber]?.findLast(
     (segment) => segment.length === 5 && (segment[0] === column || segment[0] === column - 1),
   )?.[4];

@@ -15,8 +15,10 @@ export interface SharedCore {
 export const TIMER_FILE = "timer.sh";
 
 /**
- * A paired program runs in the background, because only then can the shell pass signals on. The one
- * that ends first keeps its half of the core busy, or the other's last iterations would look fast.
+ * With `--pair`, the script waits until the other run is ready, and pins its program to the shared
+ * core. The program runs in the background, because only then can the shell pass signals on. The
+ * run that ends first keeps its half of the core busy, or the last benchmark iterations of the
+ * other would look fast.
  */
 export const TIMER = `if [ "$1" != --pair ]; then
   times > "$0.before"

@@ -40,7 +40,8 @@ export async function encodeTables(
     source instanceof ServerSource
       ? await fetchParts(source, options, terminal)
       : await partsOfFiles(source as FileSource);
-  // All parts get one call tree. Cell `i` has the values of part `i`, by node of that tree.
+  // All parts get one call tree. `aggregates[i]` has the values of `parts[i]`, by node of that
+  // tree.
   const { tree, aggregates } = joinRuns(parts.map(({ run }) => run));
   const samples = aggregates.flatMap(({ nodes, values }, index) => {
     const byNode = new Map<number, number>();
@@ -128,7 +129,7 @@ function stepsOf(range: TimeRange, stepMs: number | undefined): TimeRange[] {
   return steps;
 }
 
-/** Frames have the names under which `top` lists them, so that SQL gives the same totals. */
+/** Frames have the names under which `hearth top` lists them, so that SQL gives the same totals. */
 function frameColumns(tree: LineTree, stackIds: ReadonlySet<number>): ColumnSource[] {
   const functions = identifyFunctions(tree);
   const files = tree.names.map((name, index) => sourceFileOf(name, tree.files[index]!));

@@ -61,6 +61,7 @@ export const run = defineCommand<Flags>({
     if (flags.exact && (flags.type?.split(":").length ?? 0) < 5)
       throw usageError("--exact needs a --type such as process_cpu:cpu:nanoseconds:cpu:nanoseconds");
     const externalLabels = (flags.label ?? []).map(parseLabel);
+    // Our `--exact` skips the lookup. The `exact` of `connect` is unrelated: it forbids estimates.
     const api = connect({ ...flags, exact: true }, ROLES, context);
     const report = await createRule(new Server(api, api.address, NEVER_ABORTED), {
       name,

@@ -149,7 +149,10 @@ export function clientSettings(access: Access): { readonly title: string; readon
   }));
 }
 
-/** The exporters use plain headers, because the eBPF profiler's image has no `bearertokenauth`. */
+/**
+ * Uses plain headers, because the eBPF profiler's image lacks the Collector extension
+ * `bearertokenauth`.
+ */
 function collectorLines({ url, token, tenant }: Access): ReturnType<Client["lines"]> {
   const { protocol, hostname, port } = new URL(url);
   const isSecure = protocol === "https:";

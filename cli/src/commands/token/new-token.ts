@@ -143,6 +143,7 @@ function report({ entry, token, url, path, isNewFile }: Created, nowMs: number):
   const { name, tenants, roles, expires } = describeToken(entry, nowMs);
   const { grant } = entry;
   const [first, second] = grant.tenants === "all" ? ["my-tenant", "another"] : grant.tenants;
+  // Clients must name a tenant only if the token has more than one.
   const settings = clientSettings({ token, url, roles: grant.roles, tenant: second && first });
   const tenancy = ["all", "anonymous"].includes(tenants) ? "" : " -auth.multitenancy-enabled=true";
   const revocations = entry.sha256

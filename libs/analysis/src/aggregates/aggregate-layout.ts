@@ -16,9 +16,15 @@ export const ENDPOINT_LABELS: readonly string[] = [
   "transaction",
 ];
 
-/** In a query backend's report, this label holds the instance group of an aggregate. */
+/**
+ * An aggregate is the sum of the profiles that one group of instances (such as pods) recorded in
+ * one time bucket. In a query backend's report, this label holds the number of that group.
+ */
 export const INSTANCE_GROUP_LABEL = "__slot__";
-/** The group of the extra aggregate that has the weighted sum of all profiles. */
+/**
+ * The group of an extra aggregate that sums all profiles, each weighted by the share of its
+ * duration that lies within the queried range.
+ */
 export const WEIGHTED_GROUP = -1;
 export const INSTANCE_GROUP_COUNT = 8;
 
@@ -69,7 +75,11 @@ export function finalInstanceGroups(provisional: Iterable<number>): Map<number, 
   );
 }
 
-/** FNV-1a, with the high bits mixed into the low ones. All backends must compute the same hash. */
+/**
+ * FNV-1a, with the high bits mixed into the low ones. The result is at least
+ * `INSTANCE_GROUP_COUNT`, so it never looks like a shared group. All backends must compute the same
+ * hash.
+ */
 export function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);

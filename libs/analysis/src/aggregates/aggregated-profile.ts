@@ -45,7 +45,10 @@ export function sumAggregates(tree: LineTree, aggregates: readonly Aggregate[]):
   return self;
 }
 
-/** Sums the two sides of a comparison, or else the first and the last time bucket. */
+/**
+ * Returns the self value of each node for two sets of aggregates: `olderAggregates` and all others,
+ * or by default those of the first and the last time bucket.
+ */
 export function oldestAndNewest(
   tree: LineTree,
   aggregates: readonly Aggregate[],

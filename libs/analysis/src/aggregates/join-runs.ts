@@ -5,7 +5,7 @@ import type { Aggregate, AggregatedProfile, LineTree } from "./aggregated-profil
 
 /** The samples of one run of a program, as a file has them. */
 export interface Run {
-  /** Names are as stored, so one may occur with several files. */
+  /** Function names are as the file has them, so the same name may occur with several files. */
   readonly tree: LineTree & { readonly self: ArrayLike<number> };
   /** The value of one sample, or 0 if it is unknown. */
   readonly sampleValue: number;
@@ -51,8 +51,8 @@ export function joinRuns(runs: readonly Run[]): AggregatedProfile {
 
 /**
  * Gives the source files of `older` the paths that they have in `newer`. Two versions are often
- * checked out side by side, and the identity of a script's function includes its path. Among the
- * files that only one side has, we pair those that share the most function names.
+ * checked out side by side, and functions of scripting languages only match if their paths do.
+ * Among the files that only one side has, we pair those that share the most function names.
  */
 export function withPathsOf(newer: readonly Run[], older: readonly Run[]): Run[] {
   const [before, after] = [namesByFile(older), namesByFile(newer)];

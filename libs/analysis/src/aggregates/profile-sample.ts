@@ -1,13 +1,15 @@
 /*
  * Beyond some hundred thousand samples, the noise between identical runs decides what a comparison
- * can show, not the number of samples. So a large selection is evaluated from a sample of its
- * profiles. Whether a profile is chosen follows from its time and ID alone, so the choice doesn't
- * depend on blocks or backends. The chosen profiles lie in a few windows of time, so that most
- * pages of a block are never read.
+ * can show, not the number of samples. So a large selection is evaluated from a random subset of
+ * its profiles, a {@link ProfileSample}. Whether a profile is chosen follows from its time and ID
+ * alone, so the choice doesn't depend on blocks or backends. The chosen profiles lie in a few
+ * windows of time, so that most pages of a block are never read.
  */
 import { stableMix } from "@hearth/symbols";
 
-/** Each period has one window at a pseudorandom place. Of its profiles, `share` are chosen. */
+/**
+ * Each period has one window at a pseudorandom place. Of the window's profiles, `share` are chosen.
+ */
 export interface ProfileSample {
   readonly periodMs: number;
   readonly windowMs: number;
@@ -21,8 +23,12 @@ export interface SelectionSize {
   readonly intervalMs: number;
 }
 
+/** The chosen profiles should have about this many stack samples in all. */
 const SAMPLED_VALUES = 300_000;
-/** However large profiles are, the tests need enough of them to see how much they scatter. */
+/**
+ * However large profiles are, the statistical tests need enough of them to see how much they
+ * scatter.
+ */
 const MIN_SAMPLED_PROFILES = 128;
 /**
  * With several windows in a time bucket, a periodic job cannot decide what the bucket looks like.

@@ -2,9 +2,12 @@ import { NO_PROFILES } from "../usage/coverage.ts";
 import type { TimeGrid } from "../usage/usage.ts";
 import { errorOf } from "../estimate.ts";
 
-/** Values in each time step. A gauge's are multiplied by the milliseconds that they stood for. */
+/**
+ * The sums in each time step. For a gauge (such as the live heap), each profile's values are
+ * multiplied by the milliseconds for which that profile stands.
+ */
 export interface StepSums {
-  /** Profiles count whether or not they contain any of the functions. */
+  /** 1 for each step that has profiles, whether or not they contain any of the functions. */
   readonly hasProfiles: Uint8Array;
   /** For a gauge, the time for which each instance was present, added up. */
   readonly instanceMs: Float64Array;
@@ -25,7 +28,10 @@ export interface HistoryTimes {
   readonly gaugeUnitMs: number;
 }
 
-/** The samples in `[fromMs, beforeMs)` are an estimate with this sampling interval. */
+/**
+ * The values in `[fromMs, beforeMs)` were estimated from some of the samples, each of which stands
+ * for at most `samplingInterval`.
+ */
 export type EstimatedTime = Readonly<Record<"fromMs" | "beforeMs" | "samplingInterval", number>>;
 
 export interface FunctionHistory {

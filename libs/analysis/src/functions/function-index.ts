@@ -36,7 +36,7 @@ export interface CallPair {
   readonly caller: string;
   /** Empty if the value was measured in the caller itself. */
   readonly callee: string;
-  /** Whose code the caller is, such as a library's. Without a caller, whose code the callee is. */
+  /** "own" if there is a caller. Otherwise, the origin of the callee, such as a library. */
   readonly owner: Origin;
 }
 

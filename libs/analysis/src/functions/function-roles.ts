@@ -19,10 +19,15 @@ const THREAD_STARTS: ReadonlySet<string> = new Set([
   "start_thread",
 ]);
 
-/** `numberPairs` charges a stack to a caller by these roles. Lists are indexed by function. */
+/**
+ * The facts about each function from which `numberPairs` decides which caller a stack is charged
+ * to. An "own" function belongs to the profiled application, as opposed to a library or the
+ * runtime. Lists are indexed by function.
+ */
 export class FunctionRoles {
   readonly parsedNames: FunctionName[] = [];
   readonly isOwn: boolean[] = [];
+  /** Whether the function is one of {@link THREAD_STARTS}. */
   readonly isStart: boolean[] = [];
   /** Whether a web framework passes a request on through the function. */
   readonly dispatches: boolean[] = [];
@@ -48,7 +53,8 @@ export class FunctionRoles {
 }
 
 /**
- * Returns a test for the functions that can contain an anonymous one. Undefined if it has a name.
+ * Returns a test for the functions that can contain an anonymous one. Returns undefined if the
+ * function `text` is not anonymous.
  */
 function container(
   text: string,
@@ -87,8 +93,9 @@ export function ownCallers(
   // The nearest named own frame, and the library frame that called the stack's first own frame.
   const named = memory.uint32(parent.length);
   const framework = memory.uint32(parent.length);
-  // An unknown framework is recognized by the frames that have led to the middleware. Usually, the
-  // middleware calls one of their functions again.
+  // Tells whether an own middleware passes the request on at `node`, to a framework that we don't
+  // know by name. The sign is that it calls one of the library functions that have led to it, as in
+  // `next > ownMiddleware > next`.
   const passesOn = (node: number): boolean => {
     if (libraryOf[name[node]!] === 0 || !isOwn[name[parent[node]!]!]) return false;
     const entry = framework[node]!;

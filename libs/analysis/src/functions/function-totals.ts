@@ -6,7 +6,10 @@ import { type OwnCodeGuess, originsByGuess } from "../names/own-code.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
 import type { CallPair, FunctionSums, KnownOrigins, NodeIndex } from "./function-index.ts";
 
-/** A profile's values by function, call pair and library. Those of its parts add up. */
+/**
+ * A profile's values by function, call pair and library. If a profile is read in parts, the totals
+ * of the parts add up to those of the whole.
+ */
 export interface FunctionTotals {
   readonly total: number;
   /** The value of the stacks that contain a match of the search. */
@@ -35,7 +38,10 @@ export interface CallPairTotal extends CallPair {
  */
 export interface PairRules {
   readonly guess: OwnCodeGuess;
-  /** Whether stacks without own code count toward their leaf, instead of their entry function. */
+  /**
+   * Whether a stack without own code counts toward its leaf function, instead of its entry
+   * function. It is set for profiles that have little own code.
+   */
   readonly usesLeaves: boolean;
 }
 
@@ -193,6 +199,9 @@ function addLibrary(rows: Map<string, LibraryTotal>, row: LibraryTotal): void {
   rows.set(row.name, { ...row, value: row.value + (rows.get(row.name)?.value ?? 0) });
 }
 
+/**
+ * Whether a frame's value goes to its own library, rather than to the one charged for its caller.
+ */
 function takesOver(callee: Origin, caller: Origin): boolean {
   return callee === "standard" ? caller === "own" || caller === "runtime" : callee !== "runtime";
 }

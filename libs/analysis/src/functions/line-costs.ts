@@ -23,7 +23,7 @@ interface Build {
   readonly rootPath: string;
 }
 
-/** When the profiles with some version labels were recorded. */
+/** When the profiles with one combination of version labels began, and how often they come. */
 export type VersionTimes = Pick<LabeledUsage, "labels" | "firstMs" | "intervalMs">;
 
 const MAX_VERSIONS = 50;
@@ -139,7 +139,10 @@ export function addLineSums(parts: readonly LineSums[]): LineSums {
 interface LineIndex {
   readonly lines: readonly SourceLine[];
   readonly calls: readonly { readonly line: number; readonly name: string }[];
-  /** The line that gets a node's self value, and makes its calls. Generated frames pass it on. */
+  /**
+   * The line that gets a node's self value, and makes its calls. A generated frame that only passes
+   * a call on has its caller's line. All columns count from 1, and 0 means none.
+   */
   readonly selfLine: Uint32Array;
   /** A node's line, and the call that led to it. Each is 0 if it also occurs nearer the root. */
   readonly newLine: Uint32Array;

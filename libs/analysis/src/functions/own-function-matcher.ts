@@ -7,19 +7,23 @@ import { NO_NAME, numberPairs } from "./function-index.ts";
 import { FunctionRoles } from "./function-roles.ts";
 import type { PairRules } from "./function-totals.ts";
 
-/** Fits the tree of the most detailed sample that a block stores. Larger trees get new memory. */
+/**
+ * The memory that is reused between trees. It fits the tree of the largest subsample (a stored
+ * subset of a dataset's samples).
+ */
 const KEPT_BYTES = 16 << 20;
 
 /**
- * Tells which of some functions a stack counts toward, as `ownValues` does: usually its deepest
- * function in the application's own code. It examines each name once, however many trees of a
- * profile it is given.
+ * Tells which of the `wanted` functions a stack counts toward, as `ownValues` does: usually its
+ * deepest function in the application's own code. It examines each name once, however many trees of
+ * a profile it is given.
  */
 export class OwnFunctionMatcher {
   readonly #wanted: ReadonlyMap<string, number>;
   readonly #rules: PairRules;
   readonly #functions = new IdentityTable();
   readonly #roles = new FunctionRoles();
+  /** For each name, 1 plus its index in `wanted`, or 0. */
   readonly #matchOf: number[] = [];
   readonly #memory = new Arena({ chunkBytes: 4 << 20, keptBytes: KEPT_BYTES });
   readonly #matchOfPair = (caller: number, callee: number): number =>

@@ -14,8 +14,12 @@ import { rememberingParser } from "./split-tree.ts";
 
 interface TotalsQuery {
   readonly search: string;
+  /** Whether the call pairs of each caller are summed into one. */
   readonly forRanking: boolean;
-  /** Each service's `PairRules` as JSON, which decide the caller and callee that get a stack. */
+  /**
+   * Each service's `PairRules` as JSON. They decide which call pair a stack counts toward: the last
+   * function of the application's own code on it, and that function's callee.
+   */
   readonly pairRules: Readonly<Record<string, string>>;
   /** The name or path prefixes that mark own code, for the services without `pairRules`. */
   readonly prefixes: readonly string[];

@@ -7,7 +7,10 @@ import { type FunctionIndex, indexFunctions } from "./function-index.ts";
 
 const MAX_REMEMBERED_NAMES = 100_000;
 
-/** Indexes the aggregates of each `service_name`. Own code is decided per service. */
+/**
+ * Yields a function index for each `service_name` in the aggregates. Which functions count as the
+ * user's own code is decided per service, with the help of the tenant's `prefixes`.
+ */
 export function* indexServices(
   { tree, aggregates }: AggregatedProfile,
   prefixes: readonly string[],
@@ -18,7 +21,10 @@ export function* indexServices(
     yield [service, indexFunctions(treeOf(own), { prefixes }, parse)];
 }
 
-/** Parsing names is the largest cost, and services have their libraries' names in common. */
+/**
+ * Returns `parseFunctionName` with a cache. Parsing names is the largest cost of indexing, and
+ * services that use the same libraries have many names in common.
+ */
 export function rememberingParser(): typeof parseFunctionName {
   const known = new Map<string, { file: string; parsed: FunctionName }>();
   return (name, givenFile) => {

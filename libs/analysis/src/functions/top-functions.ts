@@ -119,7 +119,10 @@ function measured(
   }));
 }
 
-/** Returns the unit of amounts, and the factor that turns values into amounts. */
+/**
+ * Returns the factor that turns summed sample values into amounts (cores, a value per second, or a
+ * gauge's mean over the time range), and the unit of those.
+ */
 function amountsOf({ profileTypeId, divisorMs }: TopFunctionsOptions): {
   unit: TopFunctions["unit"];
   scale: number;
@@ -130,7 +133,10 @@ function amountsOf({ profileTypeId, divisorMs }: TopFunctionsOptions): {
   return { unit: profileTypeId.split(":")[2] === "bytes" ? "bytes" : "", scale: GAUGE_UNIT_MS / divisorMs };
 }
 
-/** Two profilers may measure the same service, whose CPU time must not count twice. */
+/**
+ * Yields only the profile type with the largest total for each service. Two profilers may measure
+ * the same service, whose CPU time must not count twice.
+ */
 function* largestTypes(byType: readonly TypeTotals[]): Generator<MeasuredService> {
   const largest = new Map<string, MeasuredService>();
   for (const [profileTypeId, services] of byType) {

@@ -1,8 +1,9 @@
 /*
- * Finds the application among the organizations whose code is on the stacks. A name does not tell
- * whether `com.acme` is the application or a framework, but its position does. A framework hands
- * nearly everything over to one place, and a library is on few of the stacks. An application is on
- * many stacks, and calls many things.
+ * Finds the application among the organizations whose code is on the stacks. An organization is a
+ * prefix of function names, such as `com.acme`. The name does not tell whether that is the
+ * application (the user's own code) or a framework, but its position does. A framework hands nearly
+ * everything over to one place, and a library is on few of the stacks. An application is on many
+ * stacks, and calls many things.
  *
  *   score = share of stacks × entropy of what the organization's deepest frame calls
  *
@@ -18,6 +19,7 @@ export interface Member {
   readonly organization: string;
   /** Empty for the runtime. */
   readonly package: string;
+  /** Whether the function belongs to a well-known library. */
   readonly isPopular: boolean;
 }
 
@@ -60,7 +62,10 @@ interface Organization {
    * function, whose calls by reflection count as a place of their own.
    */
   readonly callers: Map<number, number>;
-  /** The state of the walk: the callee through which the current stack last left, if it did. */
+  /**
+   * The state of the walk: the callee through which the current stack last left the organization
+   * (or `NONE`), and whether this stack already counts toward `callbackValue`.
+   */
   exit: number;
   isCalledBack: boolean;
 }
@@ -151,6 +156,7 @@ function measure(
   const enter = (node: number): void => {
     const [above, current, total] = [parent[node]!, name[node]!, totals[node]!];
     const organization = organizationOf[current];
+    // The organization of the calling frame.
     const left = above === 0 ? undefined : organizationOf[name[above]!];
     lastMember[node] = organization ? current : lastMember[above]!;
     passed[node] = Math.max(

@@ -6,10 +6,14 @@ import { installedPackageOf, stablePath } from "./source-path.ts";
 /** A shaded jar moves its libraries under such a prefix, as in `acme.com.google.gson`. */
 export const SHADING = /^(?:\w{4,}\.(?=(?:com|org|net|jakarta)\.)|[\w.]*\.shaded\.)/u;
 
-/** A plain prefix names the `only` own code. `+` adds `own` code, and `-` marks `foreign` code. */
+/**
+ * What a prefix says about the code that it matches. Without a sign, it is the `only` own code.
+ * With a leading `+`, it is `own` code in addition to the rest, and with `-`, it is `foreign`.
+ */
 export type PrefixEffect = "only" | "own" | "foreign";
 
 const MAX_COMMON_PREFIXES = 20;
+const MAX_PATH_LENGTH = 600;
 
 /**
  * Returns the prefixes that would mark a function together with its neighbors, from the narrowest
@@ -73,7 +77,7 @@ export function prefixMatcher(
       return { prefix: effect === "only" ? entry : entry.slice(1), effect };
     })
     .filter(({ prefix }) => prefix !== "")
-    .map((rule) => ({ ...rule, stable: stablePath(rule.prefix.slice(0, 600)) }))
+    .map((rule) => ({ ...rule, stable: stablePath(rule.prefix.slice(0, MAX_PATH_LENGTH)) }))
     .map((rule) => ({ ...rule, anyVersion: withoutModuleVersion(rule.stable) }))
     .sort((a, b) => b.prefix.length - a.prefix.length);
   return ({ text, name, file, binary }) => {
@@ -99,7 +103,7 @@ export function prefixMatcher(
 }
 
 function spellingsOf(text: string, name: FunctionName, file: string): string[] {
-  const paths = [name.file, file.slice(0, 600)].filter(Boolean).map(stablePath);
+  const paths = [name.file, file.slice(0, MAX_PATH_LENGTH)].filter(Boolean).map(stablePath);
   const modules = paths.map((path) => path.replace(/^(?:\.|node_modules|\w+-packages|gems|vendor)\//u, ""));
   return [text.replace(/^</u, ""), name.forms[0] ?? "", file, ...paths, ...modules];
 }

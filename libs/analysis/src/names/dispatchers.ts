@@ -5,8 +5,9 @@
  */
 
 const DISPATCHERS = [
-  // Go has `http.Handler`, the contexts of Gin and Fiber, and gRPC's interceptors. A reverse proxy
-  // is no framework, but the work of the handler that calls it.
+  // Go has `http.Handler`, the contexts of Gin and Fiber, and gRPC's interceptors. A reverse
+  // proxy's `ServeHTTP` is excluded, because proxying is the real work of the handler that calls
+  // it.
   /(?<!Proxy\))\.ServeHTTP$|(?:Context|Ctx)\)\.Next$|grpc\.getChain(?:Unary|Stream)Handler$/u,
   // Java has servlets, Tomcat's valves, Jetty's handlers and WebFlux.
   /(?:\.doFilter|Servlet\.service|Valve\.invoke|Handler\$?Wrapper\.handle|WebFilterChain\.filter)\b/u,
@@ -23,14 +24,15 @@ const DISPATCHER = new RegExp(DISPATCHERS.map(({ source }) => source).join("|"),
 
 const PYTHON_SERVER = /^(?:cheroot|daphne|granian|gunicorn|hypercorn|uvicorn|waitress|werkzeug)$/u;
 
-/** Tells whether a function identity is one through which a web framework passes a request on. */
+/** Tells whether a web framework passes requests on through the function of this name. */
 export function isDispatcher(name: string): boolean {
   return DISPATCHER.test(name);
 }
 
 /**
- * Tells whether own code that a library has called passes the request on by calling `callee`. What
- * a Python server calls directly is a wrapper if it calls another application, of any framework.
+ * Tells whether a function of the service, which `library` has called, only passes the request on
+ * to `callee`. That is so if a Python server has called it, and `callee` is a `__call__` method, as
+ * the WSGI or ASGI application of any framework has.
  */
 export function wrapsApplication({ library, callee }: { library: string; callee: string }): boolean {
   return callee.endsWith("__call__") && PYTHON_SERVER.test(library);

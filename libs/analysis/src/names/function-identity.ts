@@ -99,7 +99,8 @@ export function isNamedClosure(name: string): boolean {
 function simplify(stored: string, file: string): string {
   const name = withoutLongParts(stored);
   if (!isMatchable(name) || !isMatchable(file)) return name;
-  // An identity is recognized by its file even if that is too odd to be found in a name.
+  // If the name is already an identity (`file:function`), don't prepend the file again, even if the
+  // path is too unusual for `splitScriptFrame` to find it in the name.
   const hasFile = file !== "" && name.includes(":") && name.startsWith(`${stablePath(file)}:`);
   const script = splitScriptFrame(name, hasFile ? "" : file);
   if (script) return `${stablePath(script.file)}:${applied(SCRIPT_RULES, script.name)}`;

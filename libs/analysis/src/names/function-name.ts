@@ -1,7 +1,10 @@
 import { withoutTags } from "./function-identity.ts";
 import { splitScriptFrame, type ScriptFrame } from "./script-frame.ts";
 
-/** The naming convention of a function. A "plain" name has neither a package nor a file. */
+/**
+ * The naming convention of a function. "script" names come with a source file, as in Python or
+ * JavaScript, and "scoped" ones use `::`, as in C++ or Rust. "plain" is any other name.
+ */
 export type Syntax = "go" | "java" | "dotnet" | "script" | "scoped" | "plain";
 
 export interface FunctionName {
@@ -50,7 +53,7 @@ function parsed(syntax: Syntax, pkg: string, forms: [string, string, ...string[]
   return { syntax, package: pkg, file, short: forms[1] || forms[0], forms: distinct };
 }
 
-/** Parses a frame without symbols, such as `libz.so.1!0x4a10`, or its identity. */
+/** Parses a frame without symbols, such as `libz.so.1!0x4a10` or, normalized, `libz.so.1!0x…`. */
 function parseAddress(text: string): FunctionName | undefined {
   const binary = /^([^!]+)!0x(?:[\da-f]+|…)$/u.exec(text)?.[1];
   if (binary === undefined) return undefined;

@@ -6,6 +6,7 @@
  */
 import { largest } from "../statistics.ts";
 
+/** Matches the `/v2` in `example.com/mod/v2/pkg`, and the `.v3` in `gopkg.in/yaml.v3`. */
 const MAJOR_VERSION = /\/v(?:[2-9]|[1-9]\d{1,3})(?![^/.])|(?<=gopkg\.in\/[\w/-]{1,100})(?:\.|%2e)v\d{1,4}/gu;
 const VERSIONED_MODULE =
   /^((?:github\.com|gitlab\.com|bitbucket\.org|codeberg\.org)\/[^/]+\/[^/]+|[^/.]+\.[^/]+\/[^/]+|[^/]+)(?:\/|\.|%2e)v\d+(?![^/.])/u;
@@ -56,7 +57,9 @@ export function upgradedGoNames(
     const current = largest(versions, (each) => each.newer)!;
     if (versions.length === 1 || current.newer === 0) continue;
     const known = new Set(current.names);
-    // During a rollout, the newer profile still has some of the old package.
+    // A package counts as replaced if the newer profile lacks it, or if `current` is new. The
+    // second case covers a rollout, during which the newer profile still has some of the old
+    // package.
     for (const old of versions.filter((each) => each !== current && (!each.newer || !current.older))) {
       for (const name of old.names) {
         const newName = current.path + name.slice(old.path.length);

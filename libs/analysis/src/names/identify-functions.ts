@@ -10,7 +10,10 @@ import { likelierFile } from "./source-path.ts";
 export interface FunctionTree extends CallNodes {
   readonly parent: Uint32Array;
   readonly name: Uint32Array;
-  /** The likeliest of each function's files. A line belongs to its own frame's file instead. */
+  /**
+   * For each function, the file that most likely defines it. To place a line, use the file of the
+   * stored frame instead, since inlined code can come from other files.
+   */
   readonly files: readonly string[];
   /**
    * Maps each node of the stored tree to its node here. A skipped frame maps to its caller's node.
@@ -23,8 +26,9 @@ type StoredTree = Pick<CallNodes, "names" | "files" | "parent" | "name">;
 
 /**
  * Merges the nodes that differ only in their line, or in the spelling of their function's name.
- * Skips generated frames that only pass a call on, and closures that their container calls
- * directly, since a compiler may inline those. Adjacent unnamed frames of a binary become one.
+ * Skips generated frames that only pass a call on, and closures that are called directly by the
+ * function that defines them, since a compiler may inline those. Adjacent unnamed frames of a
+ * binary become one.
  *
  * @param selves - the self values of two profiles on this tree. With them, the functions of a Go
  *   module whose major version changed get the names that they have in the newer one.

@@ -4,7 +4,7 @@
  */
 import type { CallNodes } from "../weighted-call-tree.ts";
 
-/** Everything below these frames is idle. */
+/** These frames and everything that they call are idle. */
 const IDLE = endsWithAny(String.raw`\(idle\) Non.JS.threads.activity ThreadPoolExecutor\.getTask
   ForkJoinPool\.awaitWork idleJobPoll reservedWait ManagedSelector\.select NioEventLoop\.select
   EpollEventLoop\.epollWait\w* ServerSocket(?:ChannelImpl)?\.accept StandardServer\.await
@@ -24,7 +24,7 @@ export function isIdleFrame(name: string): boolean {
   return idleKindOf(name) !== undefined;
 }
 
-/** A frame is idle with all below it, or is a loop that also runs work, or neither. */
+/** "idle": the frame and all its callees are idle. "loop": it waits for work, but also runs it. */
 export type IdleKind = "idle" | "loop" | undefined;
 
 export function idleKindOf(name: string): IdleKind {

@@ -9,8 +9,9 @@ import type { FunctionName } from "./function-name.ts";
 import { installedPackageOf, stablePath } from "./source-path.ts";
 
 /**
- * Tells whose code a function is. The kernel counts as "runtime". The API calls this the "owner",
- * so the types that mirror its messages have fields of that name.
+ * Tells whose code a function is: "own" is the profiled application's. The kernel counts as
+ * "runtime". The API calls this the "owner", so the types that mirror its messages have fields of
+ * that name.
  */
 export type Origin = "own" | "library" | "standard" | "runtime";
 
@@ -42,6 +43,7 @@ const DOTNET_STANDARD = startsWithAny("System Internal Interop mscorlib Microsof
 const DOTNET_LIBRARY = startsWithAny(`Microsoft Newtonsoft Npgsql Serilog NLog Grpc Google Dapper
   StackExchange Polly MediatR AutoMapper MongoDB Azure Amazon OpenTelemetry Pyroscope Datadog`);
 
+// "Scoped" names are those with `::`, as in C++ and Rust.
 const SCOPED_STANDARD = startsWithAny("std core alloc hashbrown __gnu_cxx __cxxabiv1");
 const SCOPED_RUNTIME = startsWithAny("v8 V8 node cppgc heap os WKS SVR");
 const SCOPED_LIBRARY = startsWithAny(String.raw`(?:tokio futures hyper axum actix tower serde rayon
@@ -143,6 +145,7 @@ export function sharedLibraryOrigin(file: string): Origin {
 
 function plainOrigin(name: string): Origin | undefined {
   if (PYTHON_STANDARD_FUNCTION.test(name) || name.includes("[c function]")) return "standard";
+  // Names that stand for no function: empty, `[vdso]`, `(garbage collector)` or a `.so` file.
   const isMarker = /^(?:$|\[|\((?!anonymous))|\.so\b/u.test(name);
   return isMarker || NATIVE_RUNTIME.test(name) || RUNTIME_ADDRESS.test(name) ? "runtime" : undefined;
 }

@@ -1,6 +1,7 @@
 /*
- * Three rules decide which functions are the application's own, in this order: the tenant's
- * prefixes, the paths of source files, and the position of the code in the stacks.
+ * Three rules decide which functions are the application's own, in this order: the name or path
+ * prefixes that the tenant has configured, the paths of source files, and the position of the code
+ * in the stacks. An organization is the widest prefix of a function, such as `github.com/acme/`.
  */
 import { splitFile } from "@hearth/symbols";
 
@@ -22,7 +23,7 @@ export interface OwnCode {
 export interface CodeOrigins {
   /** Whose code each name is: own code, a library, the standard library or the runtime. */
   readonly origins: readonly Origin[];
-  /** The parts of each of the tree's names. Names without a value are parsed as empty. */
+  /** The parts of each of the tree's names. Names without samples are parsed as empty. */
   readonly parsedNames: readonly FunctionName[];
   readonly ownCode: OwnCode;
   readonly guess: OwnCodeGuess;
@@ -41,6 +42,7 @@ export interface OwnCodeGuess {
 }
 
 interface ProgramTraits {
+  /** Whether any function is recognizably from a language with a runtime, such as Java or Go. */
   readonly isManaged: boolean;
   readonly isJava: boolean;
   readonly isGo: boolean;
@@ -53,7 +55,10 @@ interface ProgramTraits {
   readonly goPackages: readonly (readonly [string, Origin])[];
 }
 
-/** A function without a value is treated as if it had neither a name nor a file. */
+/**
+ * A function as the tree has it. If it has no samples (`isUsed` is false), `name` and `file` are
+ * empty.
+ */
 interface Source {
   readonly text: string;
   readonly name: FunctionName;

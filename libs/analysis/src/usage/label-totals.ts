@@ -73,8 +73,11 @@ export function reportLabelTotals(
     Map.groupBy(tallies, ({ name }) => name),
     ([name, parts]) => {
       const values = valueTallies(parts, all).map(([value, { total, profileCount, firstMs, lastMs }]) => {
-        const isPart = !type.isGauge || profileCount > (1 - ROUNDING) * all.profileCount;
-        const level = isPart ? total && (type.level * total) / all.total : total / profileCount;
+        // Rates add up, so a label value gets its share of the type's level. So does a gauge's
+        // label value that occurs in every profile. Otherwise, a gauge's level is the mean of the
+        // profiles that have the value.
+        const addsUp = !type.isGauge || profileCount > (1 - ROUNDING) * all.profileCount;
+        const level = addsUp ? total && (type.level * total) / all.total : total / profileCount;
         return {
           value,
           total: flameGraphTotal(total, all, type.isGauge),

@@ -1,7 +1,7 @@
 /*
- * Turns the usage of a range into the numbers that the UI shows. A gauge's profile is weighted by
- * its effective duration: the time until the next one is due. `gaugeUnitMs` is the duration that
- * has the weight 1.
+ * Turns the usage of a range into the numbers that the UI shows. A gauge is a profile type of
+ * snapshots, such as the live heap. Each snapshot is weighted by its effective duration: the time
+ * until the next one is due. `gaugeUnitMs` is the duration that has the weight 1.
  */
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
 import { DAY_MS } from "@hearth/runtime/time-units";

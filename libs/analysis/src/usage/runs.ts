@@ -37,17 +37,21 @@ export function joinRuns(runs: readonly Run[], closedMs = -1): Run[] {
   return joined;
 }
 
-/** Closes the shortest gaps of joined runs, until `maxGaps` and two more per list are left. */
+/**
+ * Closes the shortest gaps between runs, until at most `maxGaps + 2 * lists.length` are left in all
+ * lists together. Each list must come from `joinRuns`.
+ */
 export function limitGaps(lists: readonly (readonly Run[])[], maxGaps: number): Run[][] {
   const gapsMs = lists.flatMap((runs) => runs.slice(1).map(({ startMs }, i) => startMs - runs[i]!.endMs));
   const closedMs = new Float64Array(gapsMs).sort().at(-1 - maxGaps - 2 * lists.length);
   return lists.map((runs) => joinRuns(runs, closedMs));
 }
 
-/** Measures how long `runs` were recorded during `times`. Both lists must be joined. */
+/** Measures how long `runs` were recorded during `times`. Both must come from `joinRuns`. */
 export function recordedMs(runs: readonly Run[], times = runs): number {
   let sumMs = 0;
-  // A fleet's times are compared with each of its pods, so we search for the pod's start.
+  // `times` may be a whole service's long list, and `runs` a single pod's short one, so a binary
+  // search skips the times before the first run.
   let j = 0;
   for (let step = 2 ** Math.floor(Math.log2(times.length)); step >= 1; step /= 2)
     if ((times[j + step]?.startMs ?? Infinity) <= (runs[0]?.startMs ?? 0)) j += step;

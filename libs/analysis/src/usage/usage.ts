@@ -62,7 +62,10 @@ export interface SeriesProfiles {
   /** The time in which each entry counts. By default, it begins at its timestamp. */
   readonly startsMs?: readonly number[];
   readonly endsMs?: readonly number[];
-  /** For a sum, the interval to report, since its times don't reveal one. Otherwise, 0. */
+  /**
+   * For an entry that is a downsampled sum of profiles, the `intervalMs` to report, since its times
+   * don't reveal one. Otherwise, 0.
+   */
   readonly sumIntervalsMs?: readonly number[];
   /** The factor for each entry's number of profiles. Its total has been multiplied already. */
   readonly weights?: readonly number[] | undefined;
@@ -171,9 +174,7 @@ export function mergeUsage(parts: readonly Usage[], grid: TimeGrid): Usage {
   return { ...parts.reduce(addTally, emptyTally()), intervalMs, endMs, wholeCount, sums, counts };
 }
 
-/**
- * Returns a total per profiled second, or per profile for a gauge, as files and verdicts use it.
- */
+/** Returns the level of a total: its value per profiled second, or per profile for a gauge. */
 export function levelOf(total: number, { profileCount, coveredMs }: Coverage, isGauge: boolean): number {
   const divisor = isGauge ? profileCount : coveredMs / 1000;
   return divisor > 0 ? total / divisor : 0;

@@ -15,7 +15,10 @@ export type DatasetCounts = Pick<
 
 export type DatasetPayload = DatasetCounts & Pick<DatasetMeta, "sections">;
 
-/** Kinds and codecs are stored as indexes into these lists, so add new ones only at the end. */
+/**
+ * Kinds and codecs are stored as indexes into these lists, so add new ones only at the end.
+ * `retired` holds the place of a kind that is no longer used. Readers skip such sections.
+ */
 const SECTION_KINDS: readonly (SectionKind | "retired")[] = [
   "series",
   "profiles",
@@ -77,6 +80,7 @@ export function decodePayload(bytes: ByteReader, datasetOffset: number): Dataset
  */
 export function decodeCounts(bytes: ByteReader): DatasetCounts {
   for (let left = bytes.integer(); left > 0; left--) {
+    // Skip the kind, the offset and both sizes, then the CRC, and then the codec.
     for (let field = 0; field < 4; field++) bytes.integer();
     bytes.skip(4);
     bytes.integer();

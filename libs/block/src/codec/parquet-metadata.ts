@@ -114,11 +114,13 @@ function writeColumnChunk(writer: ByteWriter, chunk: ColumnChunk, rowCount: numb
   outer.end();
 }
 
+// The type codes of Thrift's compact protocol.
 const I32 = 5;
 const I64 = 6;
 const BINARY = 8;
 const LIST = 9;
 const STRUCT = 12;
+/** A list's header has four bits for its length. From this length on, a varint follows instead. */
 const LONG_LIST = 15;
 
 /** Writes the fields of a Thrift struct. Field numbers must ascend, in steps of at most 15. */

@@ -80,12 +80,12 @@ type Values = Int32Array | Float64Array;
  */
 function splitBytes(values: Values): Uint8Array {
   const count = values.length;
-  const halves = values.BYTES_PER_ELEMENT / 4;
-  const words = new Uint32Array(values.buffer, values.byteOffset, count * halves);
+  const wordsPerValue = values.BYTES_PER_ELEMENT / 4;
+  const words = new Uint32Array(values.buffer, values.byteOffset, count * wordsPerValue);
   const bytes = new Uint8Array(values.byteLength);
-  for (let half = 0; half < halves; half++) {
-    const first = half * 4 * count;
-    for (let i = 0, at = half; i < count; i++, at += halves) {
+  for (let wordIndex = 0; wordIndex < wordsPerValue; wordIndex++) {
+    const first = wordIndex * 4 * count;
+    for (let i = 0, at = wordIndex; i < count; i++, at += wordsPerValue) {
       const word = words[at]!;
       if (word === 0) continue;
       bytes[first + i] = word;
@@ -105,11 +105,11 @@ function splitBytes(values: Values): Uint8Array {
 function joinBytes(bytes: Uint8Array, values: Values): void {
   const count = values.length;
   if (bytes.length < values.byteLength) throw new RangeError("values are truncated");
-  const halves = values.BYTES_PER_ELEMENT / 4;
-  const words = new Uint32Array(values.buffer, values.byteOffset, count * halves);
-  for (let half = 0; half < halves; half++) {
-    const first = half * 4 * count;
-    for (let i = 0, at = half; i < count; i++, at += halves) {
+  const wordsPerValue = values.BYTES_PER_ELEMENT / 4;
+  const words = new Uint32Array(values.buffer, values.byteOffset, count * wordsPerValue);
+  for (let wordIndex = 0; wordIndex < wordsPerValue; wordIndex++) {
+    const first = wordIndex * 4 * count;
+    for (let i = 0, at = wordIndex; i < count; i++, at += wordsPerValue) {
       words[at] =
         bytes[first + i]! |
         (bytes[first + count + i]! << 8) |

@@ -35,7 +35,8 @@ export const MAGIC: Uint8Array = new TextEncoder().encode("PAR1");
 
 /**
  * Columns below this size are stored uncompressed, because the space saved would not justify the
- * cost of starting the compressor. Readers of single row groups rely on this number.
+ * cost of starting the compressor. A row group can be read without the footer, by deriving each
+ * column's codec from its size, so a new value would make stored blocks unreadable.
  */
 const COMPRESS_FROM_BYTES = 1024;
 

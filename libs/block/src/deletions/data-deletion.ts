@@ -63,8 +63,8 @@ export interface DeletionInForce extends CompiledDeletion {
 }
 
 /**
- * A matcher that every series satisfies. A deletion without matchers deletes the whole tenant, so a
- * deletion of all profiles, and of nothing else, carries this matcher.
+ * A matcher that every series satisfies. A deletion without matchers can delete the whole tenant,
+ * including its settings (see `deletesTenant`). To delete only the profiles, use this matcher.
  */
 export const EVERY_SERIES: LabelCondition = { name: "service_name", operator: "=~", value: ".*" };
 

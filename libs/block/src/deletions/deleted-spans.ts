@@ -10,7 +10,10 @@ export interface SeriesDeletion {
   readonly endMs: number;
 }
 
-/** The deleted time ranges of each series in a dataset, used to check whether a row is deleted. */
+/**
+ * The deleted time ranges (spans, unrelated to tracing) of each series in a dataset, used to check
+ * whether a row is deleted.
+ */
 export interface DeletedSpans {
   /**
    * Returns whether the row with the given series and timestamp is deleted.

@@ -133,7 +133,9 @@ export class BlockMerge<Sink extends ByteSink> {
    * is safe because each source is added to the merge before the next one is decoded.
    */
   readonly #sourceArena = new Arena();
+  /** Holds the page of samples that is being read. */
   readonly #pageArena = new Arena({ chunkBytes: 4 << 20 });
+  /** Temporary memory, which `DatasetMerge` resets for each chunk and page. */
   readonly #scratch = new Arena();
   readonly #pageValues: number;
   readonly #signal: AbortSignal;
@@ -146,7 +148,10 @@ export class BlockMerge<Sink extends ByteSink> {
    */
   readonly #faults = new Map<string, SourceFault>();
   #failedReads = 0;
-  /** The decompressed batches being added, if they can be freed right afterwards. */
+  /**
+   * The decompressed `batches` section (a segment's profiles) of the dataset that is being added,
+   * if its buffer can be freed right afterwards.
+   */
   #batchBytes: Uint8Array | undefined;
   readonly #deletions: readonly CompiledDeletion[];
   readonly #deletionsApplied: number;

@@ -1,7 +1,8 @@
 /**
- * Merges chunks (see {@link MergeChunk}) into one dataset. It holds their rows and the merged
- * symbols, but their samples only pass through, a page at a time. The chunks follow each other in
- * the output, so it makes no difference how many of them overlap in time.
+ * Merges chunks (see {@link MergeChunk}) into one dataset, the profiles of one service in a block.
+ * We hold the chunks' rows and the merged symbols in memory, but their samples only pass through, a
+ * page at a time. The chunks' samples follow each other in the output, so it makes no difference
+ * how many chunks overlap in time.
  */
 import { type Arena, copied, type Memory } from "@hearth/columns";
 import {
@@ -40,6 +41,7 @@ export interface DatasetMergeDeps {
   readonly memory: Memory;
   /** The merge resets this arena for each chunk and page. */
   readonly scratch: Arena;
+  /** The number of sample values after which a page ends. */
   readonly pageValues: number;
 }
 

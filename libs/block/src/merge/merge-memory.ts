@@ -3,8 +3,9 @@
  * service at a time, and its samples only pass through. What counts is therefore the symbols,
  * series and rows of the largest service.
  *
- * The metadata cannot tell which symbols the sources have in common, so we assume none. Rewriting
- * the output is then never predicted to need more memory than the merge that wrote it.
+ * The metadata cannot tell which symbols the sources have in common, so we assume none (except for
+ * segments). Rewriting the output is then never predicted to need more memory than the merge that
+ * wrote it.
  *
  * The metastore sizes jobs by this prediction, so a change needs a new version of its replicated
  * state. docs/internals/compaction.md has the measurements behind the numbers.

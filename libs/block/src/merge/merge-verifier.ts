@@ -19,7 +19,8 @@ interface Tally {
  *
  * It tallies the input rows that the merge keeps and compares them with the output. The row count,
  * sample count and sums must match exactly for every series, and therefore for every profile type.
- * The writer checks in turn that the values of each row add up to its total.
+ * The code that writes the block checks in turn that the sample values of each row (profile) add up
+ * to its total.
  */
 export class MergeVerifier {
   readonly #kept = new Map<string, Tally>();

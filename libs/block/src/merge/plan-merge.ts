@@ -64,8 +64,8 @@ export function planMerge(
   const sourceDatasets = sorted.flatMap(({ id, datasets }) =>
     datasets.filter(({ profileCount }) => profileCount > 0).map((dataset) => ({ block: id, dataset })),
   );
-  // The merge of a past day splits a service's datasets only at gaps of a whole day. A program that
-  // runs every few hours then stores its symbols only once.
+  // The merge of a past day (which has a `targetKind`) splits a service's datasets only at gaps of
+  // a whole day. A program that runs every few hours then stores its symbols only once.
   const periodMs = targetKind ? DAY_MS : HOUR_MS;
   const outputs = grouped(sourceDatasets, ({ dataset }) => dataset.tenant).map(([tenant, ofTenant]) => {
     const services = grouped(ofTenant, ({ dataset }) => dataset.service);

@@ -81,8 +81,8 @@ export async function rollUp<Sink extends ByteSink>(
 }
 
 /**
- * A rollup stores subsamples: random selections of the samples. The finest retains one for this
- * many values. Queries with narrow filters can still read the original blocks.
+ * A rollup stores subsamples: random selections of the samples. The largest retains one sample out
+ * of this many. Queries with narrow filters can still read the original blocks.
  */
 const DOWNSAMPLING_FACTOR = 256;
 /**
@@ -90,6 +90,7 @@ const DOWNSAMPLING_FACTOR = 256;
  * for so much that queries across many services would be imprecise.
  */
 const MIN_RETAINED_PER_TYPE = 4096;
+/** Each subsample has this many times the sampling interval of the next finer one. */
 const SUBSAMPLE_RATIO = 3;
 
 /** A label with more values probably has one for each request, so summing would save no rows. */
@@ -97,6 +98,7 @@ const MAX_LABEL_VALUES = 10_000;
 
 /** The job memory to budget per retained sample and stack trace: about twice their real size. */
 const JOB_BYTES = { perRetainedSample: 256, perStack: 160 };
+/** The share of the job's memory that the summed rows may take, and so may inferring durations. */
 const ROWS_SHARE = 1 / 4;
 /** The memory needed to infer the duration of a row whose profile states none. */
 const INFERENCE_BYTES_PER_ROW = 64;
@@ -246,7 +248,9 @@ class ServiceRollup {
     return [ofMinutes, encodeSummedRows(sums, { kind: "hours", ...this.#times }), subsamples!, retained!];
   }
 
-  /** Downsamples a source before it is joined, so that memory depends only on the result. */
+  /**
+   * Downsamples a source before adding it to `joined`, so that memory depends only on the result.
+   */
   async #addRetainedSamples(
     source: RollupSource,
     wanted: WantedSamples,
@@ -283,6 +287,7 @@ class ServiceRollup {
   }
 }
 
+/** The retained samples and the symbols of all sources that have been read so far. */
 interface JoinedSamples {
   readonly list: RetainedSampleList;
   readonly symbols: SymbolsBuilder;

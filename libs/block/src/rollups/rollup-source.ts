@@ -26,7 +26,9 @@ export interface SourceRows extends StoredRows {
   readonly index: SeriesIndex;
   /** The rows that lie in the rollup's period. */
   readonly selected: Uint32Array;
+  /** The interval over which the source's rows were summed, if they were. */
   readonly resolutionMs: number | undefined;
+  /** Returns a row's profile type. */
   readonly typeOf: (row: number) => string;
 }
 

@@ -1,7 +1,7 @@
 /**
- * The sections of an unmerged dataset. `batches` holds the pushed profiles as they arrived. `rows`
- * repeats their series, times and totals, so that queries for labels and time series need not read
- * them.
+ * The sections of an unmerged dataset, which holds one service's profiles in the batches in which
+ * distributors sent them. `batches` has the complete profiles. `rows` repeats their series, times
+ * and totals, so that queries for labels and time series need not read `batches`.
  */
 import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -13,7 +13,10 @@ import {
 } from "@hearth/profile";
 import type { DatasetMeta } from "../block-meta.ts";
 
-/** Each entry follows its length and is padded to this size, so that it is decoded in place. */
+/**
+ * Each entry is preceded by its length. Both are padded to a multiple of this size, so that the
+ * entry can be decoded in place.
+ */
 const ALIGNMENT = 8;
 
 /** Encodes one of the two sections of an unmerged dataset, with one entry for each batch. */

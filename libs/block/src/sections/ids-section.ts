@@ -1,7 +1,8 @@
 /**
- * The `ids` section tells which pages of samples may have a span, trace or profile ID. It is a hash
- * table of pieces with their own checksums, so a lookup takes one small read. Like a Bloom filter,
- * it has false positives, but no false negatives. See docs/internals/block-format.md.
+ * The `ids` section tells which pages (Parquet row groups) of the `samples` section may have a
+ * span, trace or profile ID. It is a hash table, cut into pieces of 4 KiB with their own checksums,
+ * so a lookup takes one small read. Like a Bloom filter, it has false positives, but no false
+ * negatives. See docs/internals/block-format.md.
  */
 import { crc32 } from "node:zlib";
 import { DataLossError } from "@hearth/errors";
@@ -19,7 +20,10 @@ const PIECE_BYTES = 4096;
 const CRC_BYTES = 4;
 /** A piece fits about 2,000 entries of two bytes. This leaves room for an uneven distribution. */
 const ENTRIES_PER_PIECE = 1900;
-/** Sets the false positive rate: a lookup returns about one in this many pages without the ID. */
+/**
+ * Sets the false positive rate: of the pages without the ID, a lookup returns about one in this
+ * many.
+ */
 const SLOTS_PER_ENTRY = 4096;
 /**
  * Pages beyond these limits are not indexed, so every lookup returns them. That keeps the writer's
@@ -159,7 +163,10 @@ function hashOf(bytes: Uint8Array, start = 0, width = bytes.length): number {
   return hash >>> 0;
 }
 
-/** Most repeats are dropped here, which is cheaper than sorting them. */
+/**
+ * Hashes a column of IDs. A small cache of recent hashes drops most repeats, which is cheaper than
+ * sorting them.
+ */
 function hashesOf(ids: Uint8Array, width: number): number[] {
   const recent = new Float64Array(2048).fill(-1);
   const hashes: number[] = [];

@@ -5,7 +5,7 @@ import { decodeParquet, type ParquetColumns } from "../codec/parquet-reader.ts";
 import { encodeParquet, MAGIC, type ParquetColumn } from "../codec/parquet-writer.ts";
 import { asInt32, asUint32, float64, idColumns, int32, joinIds } from "../codec/parquet-columns.ts";
 
-/** A dataset's rows, and where their samples are stored. */
+/** A dataset's rows (one for each profile and series), and where their samples are stored. */
 export interface StoredRows {
   /** `firstSample` counts the samples of all earlier rows, whichever pages they are in. */
   readonly rows: RowColumns;
@@ -17,11 +17,14 @@ export interface StoredRows {
 interface RowPositions {
   /** Undefined if there is only one page. */
   readonly page: Uint32Array | undefined;
-  /** The index in the page of the row's stack traces, spans and traces. */
+  /** The index in the page at which the row's stack traces, span IDs and trace IDs start. */
   readonly stackIndex: Uint32Array;
   /** The index in the page of the row's values. It never comes before `stackIndex`. */
   readonly valueIndex: Uint32Array;
-  /** The number by which the stored values are multiplied. Undefined if it is always 1. */
+  /**
+   * The number by which the writer divided the row's values, and readers multiply them. Undefined
+   * if it is always 1.
+   */
   readonly divisor: Float64Array | undefined;
 }
 
@@ -30,6 +33,7 @@ export interface PageExtent {
   readonly offset: number;
   readonly sizeBytes: number;
   readonly crc: number;
+  /** The number of Parquet rows in the row group. */
   readonly entryCount: number;
 }
 
@@ -72,6 +76,7 @@ function positionColumns({
   const columns: ParquetColumn[] = [];
   const add = (name: string, data: Uint32Array, encoding: ParquetColumn["encoding"]): number =>
     columns.push({ name, data: asInt32(data), encoding });
+  // In the stored column names, a "line" is an index in the page, and "unit" is the divisor.
   add("value_line", valueIndex, "DELTA_BINARY_PACKED");
   if (stackIndex.some((index, row) => index !== valueIndex[row]))
     add("stack_line", stackIndex, "DELTA_BINARY_PACKED");

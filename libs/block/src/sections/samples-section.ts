@@ -1,7 +1,9 @@
 /**
  * The `samples` section is a Parquet file whose row groups are the dataset's pages. The `profiles`
  * section says where each page lies and where each row's samples lie in it, so a reader needs
- * neither the file's footer nor any other page.
+ * neither the file's footer nor any other page. A row, here, is what one profile has for one
+ * series. The Parquet rows of a page are called entries, and rows with equal samples share them
+ * (see `samples-writer.ts`).
  */
 import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -45,7 +47,10 @@ export function pageColumns({ stacktrace, value, spanId, traceId }: SampleColumn
   return columns;
 }
 
-/** Optional columns come in groups of 1, 2 and 4, so their count is a bit mask of the groups. */
+/**
+ * The optional fields take 1 (`value_high`), 2 (span ID) and 4 (trace ID) columns, so the number of
+ * optional columns is a bit mask of the fields that a page has.
+ */
 function columnTypes(columnCount: number): ColumnType[] {
   const optional = columnCount - 2;
   const types: ColumnType[] = [

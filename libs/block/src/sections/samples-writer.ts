@@ -18,10 +18,10 @@ import { pageColumns } from "./samples-section.ts";
 
 /** A page (row group) ends with the profile that brings it to this many values, 1.5 MB decoded. */
 export const PAGE_VALUES = 1 << 17;
-/** A page that has grown to this many times its size ends even within a profile. */
+/** A page with this many times the usual number of values ends even within a profile. */
 const MAX_OVERSIZE = 4;
 
-/** Where each row's samples lie, kept until the section ends. */
+/** The layout of a row's record in `#fields`, which says where its samples lie. */
 const FIELDS = { page: 0, stackIndex: 1, valueIndex: 2, count: 3 };
 const FIELD_COUNT = 4;
 
@@ -232,7 +232,10 @@ class PageBuilder {
     if (this.#traceId ?? traceId) this.#traceId = grown(this.#traceId ?? new Uint8Array(), length * 16);
   }
 
-  /** Writes a row's stack traces, spans and traces after the last entry, and returns their hash. */
+  /**
+   * Writes a row's stack traces, span IDs and trace IDs after the last entry, and returns their
+   * hash.
+   */
   #putStacks({ stacktrace, spanId, traceId }: SampleColumns, first: number, order: Uint32Array): number {
     const delta = this.#delta;
     const start = this.#count;

@@ -141,7 +141,7 @@ function treeRanks(symbols: Symbols): Uint32Array {
     const location = stacktraces.location[i]!;
     let line = firstLine[location + 1]!;
     let node = nodeOf[stacktraces.parent[i]!]!;
-    // Odd frames stand for addresses, and even ones for names.
+    // Odd frame numbers stand for locations without a name, and even ones for function names.
     if (line === firstLine[location]) node = tree.child(node, 2 * location + 1);
     while (line > firstLine[location]!)
       node = tree.child(node, 2 * functions.name[lines.functionIndex[--line]!]!);

@@ -1,8 +1,9 @@
 /**
- * A subsample of a dataset has the same rows and totals, but retains only some of the samples.
- * They are drawn by weight: one for each sampling interval of a row's total, and at least one. A
- * row with 15 seconds of CPU time and a sampling interval of 5 seconds retains three, each of which
- * counts 5 seconds. As in a heap profiler, the interval is in the unit of the values.
+ * A subsample of a dataset has the same rows (one for each profile and series) and totals, but
+ * retains only some of the samples. They are drawn by weight: one for each sampling interval of a
+ * row's total, and at least one. A row with 15 seconds of CPU time and a sampling interval of 5
+ * seconds retains three, each of which counts 5 seconds. As in a heap profiler, the interval is in
+ * the unit of the values.
  */
 import { grown } from "@hearth/columns";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
@@ -22,13 +23,13 @@ export interface RetainedSamples {
 }
 
 /**
- * Proportional sample types, such as `cpu` and `samples`, must retain equally many samples despite
- * rounding errors.
+ * A tolerance for rounding up. Proportional sample types, such as `cpu` and `samples`, must retain
+ * equally many samples despite rounding errors.
  */
 export const EPSILON = 1e-9;
 
 /**
- * Returns how many samples a row retains. Fixing that before the draw keeps small rows unbiased.
+ * Returns how many samples a row retains. Deciding that before the draw keeps small rows unbiased.
  */
 export function retainedCountOf(total: number, samplingInterval: number): number {
   return Math.max(1, Math.ceil(total / samplingInterval - EPSILON));
@@ -81,13 +82,16 @@ export function seedOf({ timeMs }: Pick<RowColumns, "timeMs">, row: number, ordi
   return stableMix(stableMix(1, timeMs[row]!), ordinal);
 }
 
-/** Collects retained samples for rows that arrive in any order. */
+/**
+ * Collects retained samples for rows that arrive in any order. The caller identifies each row by a
+ * number, its key.
+ */
 export class RetainedSampleList {
   count = 0;
   #key = new Uint32Array(0);
   #stack = new Uint32Array(0);
   #weight = new Float64Array(0);
-  /** These two are indexed by key. */
+  /** `#samplingInterval` and `#frameless` are indexed by the key of a row. */
   #samplingInterval = new Float64Array(0);
   #frameless = new Float64Array(0);
   #values = new Float64Array(0);

@@ -1,6 +1,7 @@
 /**
  * The `subsamples` section lists the subsamples of a dataset, and the `retained` section has their
- * content. A subsample has all rows and totals, but retains only a random selection of the samples.
+ * content. A subsample has all rows and their totals, but retains only a random selection of the
+ * samples. A row is what one profile has for one series: a time, a total and its samples.
  */
 import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
@@ -32,6 +33,7 @@ export interface SubsampledType {
   readonly endRow: number;
   /** The most that a retained sample stands for. It is infinite if a total is 2^52 or more. */
   readonly samplingInterval: number;
+  /** The number of distinct stack traces that each row retains, added up over the rows. */
   readonly entryCount: number;
   readonly retained: Section;
 }
@@ -101,7 +103,10 @@ export function decodeSubsamples(bytes: Uint8Array, dataset: DatasetMeta, block:
   return subsamples;
 }
 
-/** Stores how often each stack trace was picked, so proportional sample types encode alike. */
+/**
+ * Stores how often each stack trace was picked instead of its value, so that proportional sample
+ * types, such as `cpu` and `samples`, encode alike.
+ */
 export function encodeRetainedSamples(
   retained: RetainedSamples,
   { firstRow, endRow }: Pick<SubsampledType, "firstRow" | "endRow">,
@@ -160,7 +165,7 @@ export function decodeRetainedSamples(
   return retained;
 }
 
-/** Returns the row's last stack trace, which is its largest. */
+/** Decodes one row into `retained`, and returns the highest stack trace number in it. */
 function readRow(reader: SectionReader, retained: RetainedSamples, row: number, total: number): number {
   const { first, stack, weight } = retained;
   const start = first[row]!;

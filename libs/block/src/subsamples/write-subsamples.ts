@@ -20,7 +20,8 @@ import {
 
 /**
  * A subsample (a random selection of the samples) is stored only if it has at most this share of
- * the entries of the next finer one. The same rule decides whether it gets its own symbols.
+ * the entries (stacks with their weights) of the next finer one. Likewise, it gets its own symbols
+ * only if they have at most this share of the stacks of the symbols that it would otherwise use.
  */
 const MAX_SHARE = 0.6;
 
@@ -57,6 +58,7 @@ export function encodeSubsampleSections(
   const content = new RetainedSection();
   const subsamples: Subsample[] = [];
   let [retained, symbols] = [finest, dataset.symbols];
+  // Where the current symbols are stored. An empty list stands for the dataset's own sections.
   let places: Section[] | undefined = hasSamples ? [] : undefined;
   for (let finerCount = hasSamples ? rows.firstSample[rows.count]! : Infinity; ;) {
     if (retained.stack.length <= MAX_SHARE * finerCount) {
@@ -104,6 +106,7 @@ function subsampledType(
   content: RetainedSection,
 ): SubsampledType {
   const { firstRow, endRow } = range;
+  // A type with a total of 2^52 or more gets no retained samples.
   if (total.high?.subarray(firstRow, endRow).some(Boolean))
     return { ...range, samplingInterval: Infinity, entryCount: 0, retained: content.add(new Uint8Array(1)) };
   let samplingInterval = 1;
@@ -143,6 +146,7 @@ function stackCountOf({ stacktraces }: Symbols): number {
   return stacktraces.parent.length;
 }
 
+/** Builds the section `retained`, which consists of separately compressed chunks. */
 class RetainedSection {
   readonly writer = new SectionWriter();
   #latest: { readonly raw: Uint8Array; readonly place: Section } | undefined;
@@ -191,9 +195,9 @@ export function retainedCountsOf(
 }
 
 /**
- * Draws the finest subsample of a dataset while its pages pass. The totals are not known until the
- * end, so the sampling interval (the value that one retained sample stands for) follows the mean of
- * the values so far.
+ * Draws the finest subsample of a dataset from one page of samples after another. The totals are
+ * not known until the end, so the sampling interval (the value that one retained sample stands for)
+ * follows the mean of the values so far.
  */
 export class PageSampler {
   readonly retained = new RetainedSampleList();
@@ -203,7 +207,7 @@ export class PageSampler {
     { total: number; valueCount: number; rowCount: number; samplingInterval: number }
   >();
 
-  /** @param valueCount - an upper bound on the values of the dataset. */
+  /** @param valueCount - an upper bound on the number of sample values in the dataset. */
   constructor(valueCount: number) {
     this.#valueCount = valueCount;
   }

@@ -1,7 +1,7 @@
 /**
- * Sums the rows of a service by minute or by hour, without the labels that would keep them apart. A
- * sum records its first and last profile and their durations. From these, `Intervals` works out the
- * time range of the sum.
+ * Sums the rows of a service by minute or by hour, after dropping some labels, so that series that
+ * differ only in those are summed together. A sum records its first and last profile and their
+ * durations. From these, `Intervals` works out the time range of the sum.
  */
 import { ExactSums, WORD } from "@hearth/columns";
 import { fingerprint, labelsOf, type SeriesIndex } from "@hearth/labels";
@@ -41,7 +41,8 @@ export interface MeasuredRows {
 export interface BuiltSums extends ProfileRows {
   readonly droppedLabels: readonly string[];
   /**
-   * For each sum, a series that identifies all sums of its interval that have profiles in common.
+   * Sample labels can split a profile over several sums. Sums that share profiles have the same
+   * entry here: the series of the one that represents them.
    */
   readonly linkedSeries: Uint32Array;
   /** The number that {@link RowSummer.add} has returned for each sum. */
@@ -52,6 +53,7 @@ interface Sum {
   readonly series: number;
   firstMs: number;
   lastMs: number;
+  /** The total is `high * WORD + low`. */
   low: number;
   high: number;
   /** The number of profiles, in which one with several rows counts once per row. */
@@ -63,7 +65,7 @@ interface Sum {
   ownProfiles: number;
 }
 
-/** Tells whether sums per minute keep a label even if it varies, for the list of services. */
+/** Tells whether sums per minute keep a label even if it varies: the list of services needs it. */
 export function isProgramLabel(name: string): boolean {
   if (name.startsWith("__")) return name !== "__session_id__";
   return WORKLOAD_LABELS.includes(name) || VERSION_LABELS.includes(name);
@@ -214,8 +216,9 @@ export function emptyColumns(
 }
 
 /**
- * A minute mixes instances, and readers know only their mean duration. So the values of a gauge are
- * weighted by their durations, or an instance that uploads more often would count too much.
+ * Returns the `low` to store for a minute. Its sum mixes instances, and queries know only the mean
+ * duration of its profiles. So the values of a gauge (such as the live heap) are weighted by their
+ * durations, or an instance that uploads more often would count too much.
  */
 function weightedLow({ low, high, area, durationSumMs, rowProfiles }: Sum): number {
   return area > 0 && high === 0 ? Math.min(WORD - 1, Math.round(area / (durationSumMs / rowProfiles))) : low;

@@ -1,4 +1,7 @@
-/** The sections `minutes` and `hours` hold totals per series and interval, in one encoding. */
+/**
+ * Encodes the block sections `minutes` and `hours`, which hold the total of each series per minute
+ * or hour. Both have the same format.
+ */
 import { DataLossError } from "@hearth/errors";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import { Intervals, meanDurationMs, type ProfileRows, type RowColumns } from "@hearth/profile";
@@ -29,7 +32,7 @@ export interface SummedRows {
   readonly droppedLabels: readonly string[];
   /**
    * Hashes of the summed profiles; see {@link profileHashes}. A rollup (a downsampled copy of a
-   * whole period) needs none, since no other block is read for its time.
+   * whole period) needs none, since a query that uses it reads no other block for that period.
    */
   readonly hashes: Float64Array;
 }
@@ -46,8 +49,8 @@ const HASH_RANGE = 2 ** 52;
 
 /**
  * Returns a short hash of each profile's minute and ID, in ascending order. A retried push may put
- * a profile into two blocks, and cannot be taken out of a sum. So a query reads the sums of a
- * dataset only if it has no hash in common with any other dataset.
+ * a profile into two blocks, and a query cannot subtract the duplicate from a sum. So it reads the
+ * sums of a dataset only if that has no hash in common with any other dataset.
  */
 export function profileHashes({ timeMs, profileId }: RowColumns): Float64Array {
   const ids = new DataView(profileId.buffer, profileId.byteOffset, profileId.length);

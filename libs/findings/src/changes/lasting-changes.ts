@@ -22,6 +22,7 @@ interface Surroundings {
   readonly after: Span;
 }
 
+/** The smallest relative changes to report, without and with a release at the same time. */
 const MIN_CHANGE = 0.12;
 const MIN_CHANGE_WITH_RELEASE = 0.1;
 const MIN_LASTING_MINUTES = 15;
@@ -58,10 +59,11 @@ export function findLastingChanges(line: Timeline, rollouts: readonly Rollout[])
   return markOver(events);
 }
 
+/** Sets `isOver` on the changes that were undone later, and on those that only undo another. */
 function markOver(events: readonly ChangeEvent[]): ChangeEvent[] {
   let hasReturned = false;
   return events.map((event, i) => {
-    // The event after a return never counts as a return itself. For example, shipping a slow
+    // The event after a return (see `isReturn`) is never one itself. For example, shipping a slow
     // release again after a rollback is a new change.
     hasReturned = !hasReturned && isReturn(event, events[i - 1]);
     return { ...event, isOver: hasReturned || isUndone(event, events.slice(i + 1)) };

@@ -38,7 +38,7 @@ export interface Rollout {
 export const MAX_ROLLOUT_MS = 60 * 60_000;
 
 const MAX_RELEASES = 50;
-/** Matches versions such as `1.2.0` and `v3`, but not a commit that happens to have no letter. */
+/** Matches versions such as `1.2.0` and `v3`, but not a commit hash that has only digits. */
 const NUMBERED = /^v?\d{1,6}(?:\.\d{1,6}){0,3}$/u;
 
 /**
@@ -144,8 +144,9 @@ function predecessorOf(
 }
 
 /**
- * A region may skip a version. If 3 replaces 2 in Europe, and an hour later 1 in America, it is
- * compared with 1 from then on. A forgotten instance of an old version doesn't count.
+ * Returns the run to compare a release with, given the `first` one that it replaced. A region may
+ * skip a version: if version 3 replaces 2 in Europe, and an hour later 1 in America, it is compared
+ * with 1 from then on. A forgotten instance of an old version doesn't count.
  */
 function lastReplaced(
   run: VersionRun,

@@ -10,6 +10,7 @@ export interface Spike extends Span {
 
 const MIN_FACTOR = 1.5;
 const MAX_MINUTES = 30;
+/** A spike must rise this many standard deviations above the points around it. */
 const MIN_DEVIATIONS = 5;
 
 /**

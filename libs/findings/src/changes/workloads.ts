@@ -56,7 +56,10 @@ export function workloadKey(series: Pick<LabeledUsage, "labels">): string {
   return JSON.stringify(WORKLOAD_LABELS.map((name) => valueOf(series, name)));
 }
 
-/** Tells whether a record is about a workload, even if the service has been divided since. */
+/**
+ * Tells whether a stored check or regression belongs to a workload, even if the service has been
+ * divided into workloads since. `record.program` identifies the workload that it was stored for.
+ */
 export function isAbout({ id, distinct }: Workload, record: { readonly program?: WorkloadId }): boolean {
   return WORKLOAD_LABELS.every((name) => {
     const [own, other] = [id?.labels[name], record.program?.labels[name]];

@@ -28,6 +28,7 @@ export interface ComparisonPlan extends Comparison {
 export const END_TOLERANCE_MS = 5 * MINUTE_MS;
 const TIME_TOLERANCE_MS = 10 * MINUTE_MS;
 
+/** By the type of the check (see `Comparison` and `Scan`). Lower numbers run first. */
 const PRIORITIES = { release: 0, step: 1, recovery: 1, drift: 1, scan: 4 };
 /** Added to the priority of a check that has a result already. */
 const REPEAT_PRIORITY = 2;
@@ -43,6 +44,7 @@ export class CheckPlanner {
     this.records = records;
   }
 
+  /** The checks that must run, because their result is missing or out of date. */
   get due(): DueCheck[] {
     return [...this.#due.values()];
   }
@@ -144,7 +146,8 @@ export class CheckPlanner {
       return gainMs > grid.stepMs || (isComplete === true && !known.isComplete);
     if (stageStartsMs && gainMs <= grid.stepMs) return false;
     if (isComplete && gainMs > Math.max(END_TOLERANCE_MS, grid.stepMs)) return true;
-    // A stage of the rollout is not compared again once the next one is old enough for that.
+    // Once the rollout's next stage has run for `MIN_SIDE_MS`, the ages of this stage no longer
+    // count.
     return (stageStartsMs ?? [b.start]).some((startMs, i, all) =>
       REPEAT_AGES_MINUTES[isGauge ? "gauge" : "work"]
         .map((minutes) => advance(this.history, usage, { fromMs: startMs, byMs: minutes * MINUTE_MS }))

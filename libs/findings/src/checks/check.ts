@@ -1,7 +1,8 @@
 /*
- * The totals of profiles are cheap to read, but only their samples can tell code from load. A check
- * is one read of samples. Checks are planned from the totals, run by the findings service, and
- * kept, so that the next plan asks only for those that are missing or out of date.
+ * The totals of profiles are cheap to read, but only their samples can tell whether usage rose
+ * because of new code or more traffic. A check is one read of samples. A planner derives the checks
+ * from the totals, and the findings service runs them and keeps the results, so that the next plan
+ * asks only for those that are missing or out of date.
  */
 import type { Drift, Finding } from "../regressions/finding.ts";
 import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
@@ -16,7 +17,7 @@ export interface RecordKey {
   readonly key: string;
   /** When the change happened. Two plans may differ by a few minutes on this. */
   readonly timeMs: number;
-  /** Stored records have the workload under this name. */
+  /** The workload. The field has this name because stored records use it. */
   readonly program?: WorkloadId;
 }
 
@@ -50,13 +51,13 @@ export interface Comparison extends RecordKey {
   /** The versions between those of the sides, which ran too briefly to be evaluated. */
   readonly skippedVersions?: readonly string[];
   readonly drift?: Drift;
-  /** The last result, which stands if this comparison cannot tell. */
+  /** The previous result, which remains valid if this comparison is inconclusive. */
   readonly earlier?: Result;
 }
 
 /** A finding, and what was compared for it. */
 export interface Result extends Sides<ComparedSelection> {
-  /** The instances that were compared. Stored records have the cohort under this name. */
+  /** The instances that were compared. The field has this name because stored records use it. */
   readonly pool?: Cohort | undefined;
   /** Whether further cohorts have a regression too. */
   readonly isWidespread?: boolean | undefined;
@@ -89,9 +90,9 @@ export type Check = Comparison | Scan;
 
 /** Its sides are the ones that were compared, which can be narrower than the planned ones. */
 export interface FinishedComparison extends Comparison, Omit<Result, "a" | "b"> {
-  /** The records of earlier versions lack this, because they compared what they planned. */
+  /** Absent in records from older builds of Hearth, which always compared the planned sides. */
   readonly planned?: Sides<Side>;
-  /** Identifies the setting for own code that the comparison used. */
+  /** A hash of the prefixes that defined the user's own code at the time (see `ownCodeHash`). */
   readonly ownCode?: string;
   /** Identifies the debug information that it used. */
   readonly symbols?: string | undefined;
@@ -111,7 +112,7 @@ export interface Regression extends RecordKey {
   readonly pauseMs?: number;
 }
 
-/** A release, as far as the search for drift needs it. */
+/** A release, as needed to search for drift (cost that builds up over several releases). */
 export interface PastRelease {
   /** The last profiles of the version that the release replaced. */
   readonly a: Side;

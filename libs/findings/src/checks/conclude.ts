@@ -18,7 +18,10 @@ import type { Comparison, FinishedComparison, Result } from "./check.ts";
 
 const MAX_STEPS = 480;
 
-/** Returns the grid on which `chooseSides` needs the instances. Only releases need many steps. */
+/**
+ * Returns the time steps in which `chooseSides` needs each instance's usage. Only the check of a
+ * release needs many.
+ */
 export function instanceGrid({ type, a, b }: Comparison): TimeGrid {
   const startMs = Math.floor(Math.min(a.start, b.start) / MINUTE_MS) * MINUTE_MS;
   const lengthMs = Math.max(a.end, b.end) - startMs;
@@ -50,6 +53,8 @@ export function conclude(
     results.find(({ finding }) => !isUndecided(finding)) ??
     results[0];
   const { version } = plan.b;
+  // A large regression that came with new instances counts as a release, even though the version
+  // label stayed the same.
   const isRelease =
     chosen.isReplacement &&
     version !== undefined &&
@@ -68,7 +73,8 @@ export function conclude(
 }
 
 /**
- * Tells whether a later finding leaves room for an earlier regression, as "cannot tell" does.
+ * Tells whether the regression `original` may still be there, given the later finding `now`. An
+ * undecided finding ("cannot tell") does not end it.
  *
  * @param own - the verdict on the later version's own release, if it is another version.
  */
@@ -76,7 +82,8 @@ export function persists(original: Finding, now: Finding, own?: Finding): boolea
   const names = new Set(original.causes.map(({ functionName }) => functionName));
   const hasSameCause = ({ causes }: Finding): boolean =>
     causes.some(({ functionName }) => names.has(functionName));
-  // After a move to other machines, only the fix's own release can still be measured.
+  // After a move to other machines, `now` is undecided, because the old and new instances cannot be
+  // compared. A fix then shows only as a release that made the same function faster.
   if (isUndecided(now)) return !(own?.verdict === "faster" && hasSameCause(own));
   if (!isRegression(now) && now.verdict !== "changed") return false;
   if (hasSameCause(now)) return true;

@@ -53,7 +53,8 @@ interface Candidate {
 const SEEN_PRECISION_MS = 15 * MINUTE_MS;
 
 /**
- * Detects the changes of one workload, and adds the checks that are due to `planner`.
+ * Detects the changes of one workload (a service and a profile type), and adds the checks that are
+ * due to `planner`.
  *
  * @param totals - the lasting changes of the totals, oldest first.
  */
@@ -142,7 +143,10 @@ export function detectWorkloadChanges(
   };
 }
 
-/** Finds rollouts that began before the time grid and spread within it, as after a long canary. */
+/**
+ * Finds rollouts that began before the examined time range (`history.grid`) and spread within it,
+ * as after a long canary.
+ */
 function continuedRollouts({ history, records }: CheckPlanner): Rollout[] {
   const early = history.runs.filter((run) => !history.rollouts.some((rollout) => rollout.run === run));
   const releases = knownReleases(records).filter(({ timeMs }) => timeMs < history.grid.startMs + MIN_SIDE_MS);
@@ -233,7 +237,10 @@ function shareIn(
   return countIn(history, run.usage, span) / countIn(history, history.usage, { start, end }) || 0;
 }
 
-/** Checks the steps. Stored checks come first, so that a step keeps its sides from plan to plan. */
+/**
+ * Checks the steps. Stored checks come first, so that a step is compared over the same two periods
+ * in every request.
+ */
 function stepCandidates(
   planner: CheckPlanner,
   changePoints: ReadonlyMap<string, readonly ChangePoint[]>,
@@ -282,7 +289,10 @@ function stepCandidates(
   });
 }
 
-/** Returns the version that sent the most profiles around a step, unless the mix changed. */
+/**
+ * Returns the version that sent the most profiles around a step, unless the versions' shares
+ * changed.
+ */
 function steadyVersion(history: ServiceHistory, step: ChangeEvent): string | undefined {
   if (history.runs.some((run) => Math.abs(shareShift(history, run, step)) >= MIN_SHARE_SHIFT))
     return undefined;
@@ -368,7 +378,8 @@ function earlierRegressions(
       );
       // Profiles that arrived late have shown that there was no release at this time.
       if (known.check.type === "release" && isInView && !isCandidate) return [];
-      // The check is missing if the setting for own code has changed.
+      // We ask for the check again, because its stored result is missing if the setting for own
+      // code (which functions count as the service's own) has changed.
       const { finding: _, ...plan } = known.check;
       const again = isCandidate
         ? undefined

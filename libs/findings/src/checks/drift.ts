@@ -1,9 +1,9 @@
 /*
  * Releases that each cost a little more (*drift*) go unnoticed one by one, so the latest release is
  * also compared with an older one, the baseline. No release since the baseline may have a finding
- * of its own, or that would be reported twice. Releases can be days apart and a plan sees only
- * hours, so the candidates for the baseline are stored in a release history. After a release that
- * has a finding, the search for drift starts anew.
+ * of its own, or that would be reported twice. Releases can be days apart and a request examines
+ * only hours, so the candidates for the baseline are stored in a release history. After a release
+ * that has a finding, the search for drift starts anew.
  */
 import { sum } from "@hearth/analysis/statistics";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -42,7 +42,7 @@ const MAX_BASELINE_AGE_MS = 4 * WEEK_MS;
 /**
  * Plans the comparison of the latest release with the baseline, and updates the release history.
  *
- * @param released - the comparisons of the releases that the plan sees, oldest first.
+ * @param released - the comparisons of the releases in the examined time range, oldest first.
  */
 export function planDrift(
   planner: CheckPlanner,
@@ -67,6 +67,7 @@ export function planDrift(
   const latest = released.findLast(({ b }) => lengthOf(b) >= MIN_SIDE_MS);
   const kept = thinned(releases, isExplained);
   const releaseHistory = kept[0] && {
+    // "lineage" is the name under which a release history is stored.
     type: "lineage" as const,
     key: "lineage",
     timeMs: kept.at(-1)!.timeMs,
@@ -96,7 +97,7 @@ function inAllCohorts(check: FinishedComparison, side: "a" | "b"): Side {
   return { ...check[side], labelSelector: plannedSides(check)[side].labelSelector };
 }
 
-/** Tells whether a finding reports or excuses a change, or may be hiding one. */
+/** Tells whether a finding shows a change in some part of the code, or cannot rule one out. */
 function standsOut(finding: Finding): boolean {
   return meaningOf(finding).isLocalChange || isUndecided(finding);
 }

@@ -3,9 +3,11 @@ import type { CheckRecord, ServiceAndType } from "./check.ts";
 /** A record as JSON, with the fields that describe it in the bucket. See `FindingEntry`. */
 export interface EncodedRecord extends ServiceAndType {
   readonly id: string;
+  /** Whether the record is kept for as long as a regression. Release histories have it too. */
   readonly isRegression: boolean;
   readonly startMs: number;
   readonly endMs: number;
+  /** Identifies the debug information that the check used. */
   readonly symbols?: string | undefined;
   readonly json: string;
 }
@@ -30,7 +32,8 @@ export function encodeRecord(
 }
 
 /**
- * Is unique among the checks of one service and profile type. It is stored, so it must not change.
+ * Returns an ID that is unique among the checks of one service and profile type. It is stored, so
+ * it must not change.
  */
 export function recordId({ key, timeMs, program }: CheckRecord): string {
   return `${key} ${timeMs}${program ? ` ${JSON.stringify(program.labels)}` : ""}`;

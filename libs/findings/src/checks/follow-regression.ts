@@ -17,7 +17,7 @@ import { fullAtMs } from "../sides/times.ts";
 import { measuredMsOf, sideFrom } from "./plan-comparisons.ts";
 import { type ServiceHistory, sideOf } from "./service-history.ts";
 
-/** A regression without a release is compared with each of this many last full hours. */
+/** A regression without a release is checked for recovery at each of this many last full hours. */
 const FOLLOWED_HOURS = 6;
 
 /**
@@ -166,6 +166,7 @@ function isRecovered(
   return !persists(regression.finding, result.finding, own);
 }
 
+/** Returns how long a period of profiles must be to show that the regression has ended. */
 function neededMs({ finding, b }: FinishedComparison): number {
   if (finding.verdict !== "leak") return MIN_SIDE_MS;
   return Math.max(MIN_SIDE_MS, lengthOf(b) * Math.min(1, CLEAR_LEAK_GROWTH / finding.change));

@@ -9,7 +9,10 @@ import { MAX_SIDE_EFFECT } from "../thresholds.ts";
 import { inBackticks } from "../verdicts.ts";
 import { findingOf, type Regression, type ServiceAndType } from "./check.ts";
 
-/** `lastSeenMs` is up to 15 minutes early, and the monitor renews it about once an hour. */
+/**
+ * A service counts as gone if it was not seen for this long. The margin is wide because
+ * `lastSeenMs` is rounded down by up to 15 minutes, and is renewed only about once an hour.
+ */
 const GONE_MS = 100 * MINUTE_MS;
 
 /** Describes stored regressions, newest first. The regressions of a service end when it is gone. */
@@ -105,15 +108,16 @@ function isDuplicateOf(main: ListedRegression, other: ListedRegression): boolean
   const shared = causes.filter(
     (cause) =>
       namesOf(cause).some((name) => names.has(name)) ||
-      // The collector has to scan whatever leaks.
+      // The garbage collector has to scan whatever leaks.
       (cause.isCollector && main.finding.verdict === "leak") ||
-      // Go charges a lock's delay to its holder in one type, and to those who wait in the other.
+      // Go's mutex profile charges a delay to the lock's holder, and its block profile to the
+      // waiters.
       (mainKind === LOCKS && GO_LOCK.test(cause.callee)),
   );
   return sum(shared.map(({ change }) => change)) > sum(causes.map(({ change }) => change)) / 2;
 }
 
-/** One type may name a function of a library, and another the own function that leads there. */
+/** One profile type may blame a library's function, and another the own function that calls it. */
 function namesOf({ functionName, reachedFrom }: FindingCause): string[] {
   return reachedFrom ? [functionName, reachedFrom.functionName] : [functionName];
 }

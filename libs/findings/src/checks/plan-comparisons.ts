@@ -23,7 +23,8 @@ export interface Step extends Omit<ChangePoint, "isRise"> {
 }
 
 /**
- * A rollout may take days, but its check reads the totals of only this long before its last stage.
+ * A rollout may take days, but we look back only this far from the start of its last stage (see
+ * {@link rolloutStagesOf}).
  */
 const LOOKBACK_MS = 6 * HOUR_MS;
 
@@ -118,7 +119,10 @@ export function planStep(
   };
 }
 
-/** Selects a version's profiles from `start` on, for as long as one side may be. */
+/**
+ * Selects a version's profiles from `start` to `end`, or less if that is more than one side of a
+ * comparison needs.
+ */
 export function sideFrom(
   history: ServiceHistory,
   version: string | undefined,
@@ -127,14 +131,16 @@ export function sideFrom(
   return sideOf(history, version, { start, end: Math.min(end, fullAtMs(history, history.usage, start)) });
 }
 
+/** Returns how much of a side's time has profiles of its version. */
 export function measuredMsOf(history: ServiceHistory, side: Side): number {
   const usage = usageOf(history, side.version);
   return usage ? recordedMs(history, [usage], side) : 0;
 }
 
 /**
- * Returns the run to compare a release with, followed by the runs in between. Those were replaced
- * before they could be evaluated, and a regression would otherwise slip in with them.
+ * Returns the run (a period in which one version ran) to compare a release with, followed by the
+ * runs in between. Those were replaced before they could be evaluated, so we skip them. As a
+ * baseline, they would hide any regression that they brought.
  */
 function baselineOf(history: ServiceHistory, { run, previous }: Rollout): [VersionRun, ...VersionRun[]] {
   const isBrief = (each: VersionRun): boolean => {

@@ -25,8 +25,11 @@ const MAX_SCAN_MS = 6 * HOUR_MS;
 const OVERLAP_MS = 30 * MINUTE_MS;
 /** A heap changes slowly, so its scans overlap more, and are this many times as far apart. */
 const GAUGE_FACTOR = 4;
+/** If a heap leaks from the start of a scan, this much of that start serves as the time before. */
 const LEAK_OPENING_MS = 5 * MINUTE_MS;
+/** A scan's record keeps change points for this long. */
 const KEPT_MS = 24 * HOUR_MS;
+/** Only this many of the latest runs (times in which one version ran) are scanned. */
 const MAX_SCANNED_RUNS = 8;
 const MAX_CHANGE_POINTS = 16;
 /** Change points that are closer than this are the same change. */
@@ -130,6 +133,7 @@ function planScan(
   const isReleased = history.rollouts.some((rollout) => rollout.run === run);
   if (history.isGauge && isReleased && end - run.startMs < fullLengthMs(history)) return;
   if (history.betweenReleases === "growth" && !hasGrown(levelsIn(history, { start, end }))) return;
+  // The request is about the past if a known scan reaches beyond the end of its range.
   const isRetrospective = known.some(({ side }) => side.end > history.endMs + END_TOLERANCE_MS);
   const last = known
     .filter(({ coveredFromMs, side }) => coveredFromMs < start + MIN_DISTANCE_MS && side.end > start)

@@ -22,7 +22,7 @@ export interface ServiceHistory extends ServiceAndType, Versions {
   readonly workload?: WorkloadId | undefined;
 }
 
-/** Selects the profiles of one version, or those of all versions. */
+/** Returns one side of a comparison: the profiles in `span` of one version, or of all versions. */
 export function sideOf(history: ServiceHistory, version: string | undefined, span: TimeSpan): Side {
   const { serviceName, label, matchers } = history;
   const all = [
@@ -69,13 +69,17 @@ export function countIn({ grid }: ServiceHistory, { counts }: Usage, span: TimeS
 /** Returns a number of profiles that the span certainly has, however coarse the grid is. */
 export function leastCountIn(history: ServiceHistory, usage: Usage, { start, end }: TimeSpan): number {
   const { startMs, stepMs } = history.grid;
-  // A profile is spread over one interval, so the first steps may hold parts of earlier profiles.
+  // The count of a profile is spread over the steps that its interval covers, so the first steps
+  // may hold parts of profiles from before the span.
   const first = Math.ceil((start + usage.intervalMs - startMs) / stepMs);
   const last = Math.floor((end - startMs) / stepMs);
   return countIn(history, usage, { start: startMs + first * stepMs, end: startMs + last * stepMs });
 }
 
-/** Returns how much of a span has profiles of all usages. Time before the grid counts in full. */
+/**
+ * Returns for how much of a span each of `usages` has profiles. Time before the grid counts in
+ * full.
+ */
 export function recordedMs({ grid }: ServiceHistory, usages: readonly Usage[], span: TimeSpan): number {
   const inGrid = sumOver(grid, span, (step) =>
     usages.every(({ counts }) => counts[step]! > 0) ? grid.stepMs : 0,

@@ -50,7 +50,9 @@ export interface ComparedProfiles {
   readonly a: ComparedAggregates;
   readonly b: ComparedAggregates;
   readonly isGauge: boolean;
-  /** If only a sample was read, the starts of all time buckets in which each side has profiles. */
+  /**
+   * Set if only some profiles were read: the starts of all time buckets in which each side has any.
+   */
   readonly sampledBucketsMs?: Sides<readonly number[]>;
   readonly builds?: Sides<Build>;
   /** See `newVersionOf`. */
@@ -62,7 +64,10 @@ interface ComparedAggregates extends Coverage {
   readonly aggregates: readonly Aggregate[];
   /** If the time range cuts through profiles, these aggregates have only the amounts within it. */
   readonly weighted?: readonly Aggregate[];
-  /** The total and level that the UI shows before any filter by function. Files have none. */
+  /**
+   * The total and the level (the rate, or a gauge's mean) that the UI shows before any filter by
+   * function. It is absent for profiles from files.
+   */
   readonly displayed?: { readonly total: number; readonly level: number };
 }
 
@@ -93,10 +98,10 @@ interface OverallChange {
   readonly finding?: Finding;
 }
 
-/** The part of a comparison that a sample of the profiles can supply. */
+/** The part of a comparison that can be computed from only some of the profiles. */
 export interface ComparisonStatistics {
   readonly overall: OverallChange;
-  /** Tests the rows, which takes several passes over the aggregates. */
+  /** Tests each function and call pair for a change, in several passes over the aggregates. */
   readonly testRows: () => RowChanges;
   readonly index: FunctionIndex;
   readonly sums: Sides<FunctionSums>;
@@ -148,7 +153,7 @@ const NO_WHOLE_PROFILE = { ...NO_SAMPLES, summary: "Cannot tell: one side is sho
  * Compares two profiles. It states their difference, and then splits that into two parts: the
  * change in load, and the change in what the same work costs.
  *
- * @param whole - the exact sums and graphs, if the aggregates are only a sample.
+ * @param whole - the exact sums and graphs, if the aggregates have only some of the profiles.
  */
 export function compareProfiles(
   sides: ComparedProfiles,
@@ -173,7 +178,7 @@ export function compareProfiles(
   };
 }
 
-/** Like {@link compareProfiles}, but only does the arithmetic. */
+/** Like {@link compareProfiles}, but only measures the difference, without tests or a verdict. */
 export function compareAmounts(sides: ComparedProfiles, options: AnalysisOptions): Difference {
   return sumSides(sides, options).difference;
 }

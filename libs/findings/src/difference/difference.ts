@@ -25,15 +25,18 @@ const MAX_CALLS = 100;
 const ROUNDING = 1e-9;
 /** The summary names up to three functions, each with at least a fifth of the largest change. */
 const NAMED = { count: 3, minShare: 0.2 };
-/** Noise can turn a smaller difference into any shape, so it is never called even. */
+/**
+ * Noise can turn a smaller difference into any shape, so we say "spread evenly" only from this
+ * share of the larger side on.
+ */
 const MIN_EVEN_CHANGE = 0.05;
 
 /**
  * Divides the difference of two levels among the code. Either side may be empty.
  *
  * @param totals - the sums of each side, which are scaled to its level.
- * @param samplingInterval - for an estimate, the level that one sample stands for. Otherwise, it is
- *   0.
+ * @param samplingInterval - if only some of the stored samples were read, the level that one of
+ *   them stands for. Otherwise, it is 0.
  */
 export function differenceOf(
   tree: ComparedTree,
@@ -116,7 +119,8 @@ function describeHotspot(hotspot: Hotspot, whole: number, profileTypeId: string)
 }
 
 /**
- * Many small functions can make up a difference together, while all the others stay as they were.
+ * Tells whether the calls changed roughly in proportion to the whole. The lack of a hotspot doesn't
+ * prove that: many small functions can make up a difference while all others stay as they were.
  */
 function isEven(calls: Difference["calls"], whole: Sides<number>): boolean {
   const ratio = whole.b / whole.a;

@@ -28,11 +28,12 @@ export interface LocatedPeak extends Sides<MeasuredPeriod> {
 }
 
 /**
- * A difference is unusual from this many standard deviations and this fraction of the baseline on.
- * Every chart has a highest point, so a peak that nobody has selected needs more.
+ * A difference is unusual if it exceeds both `z` standard deviations and the fraction `change` of
+ * the baseline. Every chart has a highest point, so a peak that we searched for must be larger than
+ * one that a person selected.
  */
 const UNUSUAL = { selected: { z: 2, change: 0.03 }, searched: { z: 5, change: 0.25 } };
-/** An instance is named only if its own gauge shows this fraction of the change charged to it. */
+/** An instance is named only if its own gauge changed by this fraction of its `LabelChange`. */
 const MIN_OWN_CHANGE = 0.25;
 
 /** Compares the label values of two periods. `isSelected` says that a person chose the peak. */
@@ -47,7 +48,8 @@ export function locatePeak(
   const size = isSelected ? Math.abs(b.level - a.level) : b.level - a.level;
   const isLarge = size > Math.max(z * periods.noise, change * a.level);
   const telling = labels.filter(({ name }) => !FALLBACK_LABELS.includes(name));
-  // One hot pod among hundreds hardly moves their total, and a waiting endpoint may not at all.
+  // A label can make a peak unusual by itself: one hot pod among hundreds hardly moves their total,
+  // and an endpoint whose requests start to wait may not move it at all.
   const isUnusual =
     isLarge || telling.some((label) => isSelected || label.isSampleLabel || size > z * periods.noise);
   return { a, b, labels: isUnusual ? labels : [], isUnusual };

@@ -1,7 +1,8 @@
 /*
- * Finds the function under which a difference lies. Every caller of that function includes the
- * difference too, but also the ordinary work. So we look for the function whose share of the
- * difference most exceeds its usual share, and take the deepest of those that score about as well.
+ * Finds the hotspot: the function under which the difference between two profiles lies. Every
+ * caller of that function includes the difference too, but also the ordinary work. So we look for
+ * the function whose share of the difference most exceeds its usual share, and take the deepest of
+ * those that score about as well.
  *
  * Say that `serve` normally has 90% of the CPU time, and `export` below it has 5%. If both have 95%
  * of a spike, `export` exceeds its usual share by 90 points, and `serve` by only 5.
@@ -37,12 +38,12 @@ export interface ComparedTree {
 /** A hotspot has at least this share of the difference. */
 const MIN_SHARE = 0.25;
 /**
- * A hotspot must exceed its usual share by this much. An old leak is most of the heap on both
- * sides, and a heap has no load that could explain its growth, so there a little is enough, and
- * size decides.
+ * A hotspot must exceed its usual share by this much. For a gauge such as the heap, a little is
+ * enough, and the largest gain wins. That is because an old leak is most of the heap on both sides,
+ * and more load cannot explain a heap's growth.
  */
 const MIN_EXCESS = { rate: 0.25, gauge: 0.01 };
-/** The hotspot needs `NEARLY_ALL` of the best score, and a caller needs `ALL` to be named too. */
+/** The hotspot needs `NEARLY_ALL` of the best score, and its `reachedFrom` caller needs `ALL`. */
 const NEARLY_ALL = 0.8;
 const ALL = 0.97;
 

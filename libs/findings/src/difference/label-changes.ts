@@ -1,9 +1,9 @@
 /*
- * Finds the label values that account for a difference. If one pod is hot, its node, zone and
- * version have all of the extra cost too, but the pod's share has grown by the largest factor. If a
- * whole zone is hot, each of its pods has grown by the same factor, but has little of the cost. The
- * relative entropy of the two shares weighs both (Kullback and Leibler, "On Information and
- * Sufficiency", 1951).
+ * Finds the label values that account for a difference between two periods, A and B. If one pod is
+ * hot, its node, zone and version have all of the extra cost too, but the pod's share has grown by
+ * the largest factor. If a whole zone is hot, each of its pods has grown by the same factor, but
+ * has little of the cost. The relative entropy of a value's shares in A and B weighs both its
+ * growth and its size (Kullback and Leibler, "On Information and Sufficiency", 1951).
  */
 import { compareText } from "@hearth/analysis";
 import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
@@ -39,15 +39,24 @@ interface Group extends Sides<number> {
 
 /** Values stand out if they have this share of the difference, beyond growing like the others. */
 const MIN_SHARE = 0.5;
-/** An endpoint needs less, because the garbage collection that it causes has no label. */
+/**
+ * Replaces `MIN_SHARE` for labels of samples, such as `endpoint`. It is lower, because the garbage
+ * collection that an endpoint causes has no label.
+ */
 const MIN_SAMPLE_SHARE = 0.4;
-/** Processes with a larger share have mostly taken over the work of others, as in a rollout. */
+/**
+ * Processes that grew by more than this multiple of the whole difference have mostly taken over the
+ * work of others, as in a rollout.
+ */
 const MAX_SHARE = 2;
 /** Hundreds of values are tested, so chance is excluded only at this many standard deviations. */
 const MIN_Z = 3.5;
 /** A smaller difference, as a fraction of the level, is not worth a name. */
 const MIN_SIZE = 0.005;
-/** Up to three values are named together, if they explain more and are no clear majority. */
+/**
+ * Up to `count` values are named together, if they had less than `maxUsualShare` of side A. Each
+ * further value multiplies the score by `discount`, so it must explain more.
+ */
 const SEVERAL = { count: 3, maxUsualShare: 0.55, discount: 0.8 };
 /** Shares are kept this far from 0 and 1, so that a new value has a finite score. */
 const LEAST_SHARE = 1e-3;

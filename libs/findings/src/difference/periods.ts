@@ -1,8 +1,9 @@
 /*
- * To explain a peak, we compare it with an ordinary time nearby. The minutes just before a window
- * will not do, because a click in the middle of a spike would compare the spike with itself. A
- * *level* is the height of the chart: the value per second, or a gauge's mean per instance. This
- * module is small, so that the query frontend's main thread can load it without the statistics.
+ * To explain a peak, we compare it with an ordinary time nearby. A *window* is the part of the
+ * chart that the user has selected. The minutes just before it will not do, because a click in the
+ * middle of a spike would compare the spike with itself. A *level* is the height of the chart: the
+ * value per second (a rate), or a gauge's mean per instance. This module is small, so that the
+ * query frontend's main thread can load it without the statistical tests.
  */
 import { deviation, largest, mean, median, present } from "@hearth/analysis/statistics";
 import { levelsOf, type TimeGrid, type Usage } from "@hearth/analysis/usage";
@@ -23,6 +24,7 @@ export interface PeakPeriods extends Sides<Period> {
   readonly noise: number;
 }
 
+/** For a rate, we look for a baseline at least this far on each side of the window. */
 const MIN_REACH_MS = 30 * MINUTE_MS;
 const MAX_STEPS = 720;
 const MIN_STEP_MS = 5000;
@@ -32,7 +34,10 @@ const MIN_PEAK_MS = MINUTE_MS;
 const BASELINE_PROFILES = 4;
 /** A gauge is measured over this fraction of its profiled time, at both ends of its growth. */
 const GAUGE_FRACTION = 1 / 20;
-/** The farthest baseline wins if it is more ordinary by this fraction of the peak's height. */
+/**
+ * Favors baselines near the peak. One that is a whole grid away must be closer to the usual level
+ * by this fraction of the peak's height.
+ */
 const DISTANCE_PENALTY = 0.1;
 /** Two levels are alike below the first ratio, and clearly apart above the second. */
 const RATIO = { alike: 1.1, apart: 4 / 3 };
@@ -70,7 +75,7 @@ export function choosePeriods(
     ? growthIn(levels, selected, profileSteps)
     : peakIn(levels, selected ?? highestPeak(levels, Math.ceil(MIN_PEAK_MS / stepMs)), profileSteps);
   if (!nearby) return undefined;
-  const spans = selected && !isGauge ? acrossStep(levels, nearby, profileSteps) : nearby;
+  const spans = selected && !isGauge ? acrossShift(levels, nearby, profileSteps) : nearby;
   const timeOf = (step: number): number => Math.round(startMs + step * stepMs);
   const periodOf = ({ start, end }: Span): Period => ({ startMs: timeOf(start), endMs: timeOf(end) });
   // Steps that are two profile intervals apart share no profile, and their difference hardly
@@ -99,10 +104,10 @@ function peakIn(levels: number[], b: Span | undefined, profileSteps: number): Si
 }
 
 /**
- * After a lasting rise or fall, a window is like most of the time around it. This moves its
- * baseline to before that step, if there is one.
+ * After a lasting rise or fall (a shift), a window is like most of the time around it. This moves
+ * its baseline to before that shift, if there is one.
  */
-function acrossStep(levels: readonly number[], { a, b }: Sides<Span>, profileSteps: number): Sides<Span> {
+function acrossShift(levels: readonly number[], { a, b }: Sides<Span>, profileSteps: number): Sides<Span> {
   const level = meanIn(levels, b);
   const ratioTo = (other: number): number => Math.max(level / other, other / level);
   const before = levels.slice(0, b.start);
@@ -111,9 +116,9 @@ function acrossStep(levels: readonly number[], { a, b }: Sides<Span>, profileSte
   // A process is busiest while it starts, so a high first level alone is no fall.
   const usual =
     median(known) > RATIO.apart * level ? median(known) : Math.min(level, median(known.slice(0, length)));
-  const isStep =
+  const isShift =
     known.length >= length && ratioTo(meanIn(levels, a)) < RATIO.alike && ratioTo(usual) > RATIO.apart;
-  return { a: (isStep && findBaseline(before, { peak: b, height: level - usual, usual, length })) || a, b };
+  return { a: (isShift && findBaseline(before, { peak: b, height: level - usual, usual, length })) || a, b };
 }
 
 function growthIn(

@@ -61,7 +61,8 @@ function outliersAmong(peers: readonly InstanceLevels[], { startMs, stepMs }: Ti
       ...(isHeap ? findHeapAnomaly(series) : findCpuAnomaly(series, stepMs)),
     }))
     .sort((a, b) => b.size - a.size);
-  // A rise is normal for this service if many of its instances have one at some time.
+  // A rise is normal for this service if many of its instances have one at some time. So an
+  // outlier's rise must clearly exceed that of this lower-ranked instance.
   const normal = ranked[Math.min(Math.ceil(peers.length / 2), OUTLIER.maxCount)]!;
   return ranked.flatMap(({ labels, size, anomaly }) => {
     if (!anomaly) return [];
@@ -170,7 +171,10 @@ function findHeapAnomaly({ levels, peers, expected }: InstanceSeries): Excess {
   return { size, anomaly: { start: first, end: last + 1, usualLevel, level, peerLevel } };
 }
 
-/** Fills the steps between snapshots, and removes the garbage that the next step has collected. */
+/**
+ * Fills the steps between heap snapshots. To discount uncollected garbage, each level is capped at
+ * that of the next step.
+ */
 function heapFloor(levels: readonly number[], stepMs: number): number[] {
   // Filled in after its last snapshot, the heap of a killed process would seem to stop growing.
   const last = levels.findLastIndex((level) => !Number.isNaN(level));
@@ -193,7 +197,7 @@ function excessAfterWarmUp({ levels, expected }: InstanceSeries): number[] {
   });
 }
 
-/** A dip of a single step does not end a span. */
+/** Finds the spans at or above `threshold`. A dip of a single step does not end a span. */
 function spansAbove(values: readonly number[], threshold: number): Span[] {
   const spans: { start: number; end: number }[] = [];
   for (const [step, value] of values.entries()) {

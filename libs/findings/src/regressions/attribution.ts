@@ -2,11 +2,11 @@
  * A slow function makes all its callers look slow too. To blame only one place, we count each stack
  * toward exactly one *cost center*, and toward one *cost item* of that cost center.
  *
- * The cost center is the deepest own function, and its cost items are the call pairs: that function
- * with each foreign function that it calls. A stack without own code counts toward its deepest
- * library, whose cost items are functions. The remaining stacks, such as those of the garbage
- * collector, count toward the runtime. `subtrees.ts` adds cost centers for changes that this
- * division would hide.
+ * The cost center is the deepest own function (one in the application's own code), and its cost
+ * items are the call pairs: that function with each library or runtime function that it calls. A
+ * stack without own code counts toward its deepest library, whose cost items are functions. The
+ * remaining stacks, such as those of the garbage collector, count toward the runtime. `subtrees.ts`
+ * adds cost centers for changes that this division would hide.
  */
 import {
   type Aggregate,
@@ -53,7 +53,8 @@ export interface CostItem {
 export const RUNTIME = 0;
 
 /**
- * Decides once, for all aggregates, what the own code is and what each stack counts toward.
+ * Decides once, for all aggregates (sums of profiles by instance group and time), what the own code
+ * is and what each stack counts toward.
  *
  * @param olderAggregates - those of the aggregates that form the older side, in a comparison.
  */

@@ -12,7 +12,10 @@ export interface Build {
   readonly revision: string;
 }
 
-/** The selection of a side may hold several builds. One of them must have this share. */
+/**
+ * The selection of a side may hold several builds. We name one only if it has this share of the
+ * side's profiles.
+ */
 const MIN_BUILD_SHARE = 0.75;
 /** The sides differ in their versions if this share of the profiles has changed its version. */
 const MIN_REPLACED_SHARE = 1 / 3;

@@ -10,10 +10,13 @@ import { MIN_INHERITED_SHARE } from "../thresholds.ts";
 import { type Attribution, type CallNames, isOwnOrLibrary } from "./attribution.ts";
 import { mapSides, type Sides } from "./row-table.ts";
 
-/** The caller is own code or a library. Frames of the standard library in between are skipped. */
+/**
+ * A call and its value on each side. The caller is a function of the user's own code or of a
+ * third-party library. Frames of the standard library between it and the callee are skipped.
+ */
 export interface Call extends CallNames, Sides<number> {}
 
-const HELPER = /[.:](?:forEach\w{0,20}|each|map|flatMap|filter|reduce|some|every|apply|call|invoke)$/u;
+const HIGHER_ORDER = /[.:](?:forEach\w{0,20}|each|map|flatMap|filter|reduce|some|every|apply|call|invoke)$/u;
 
 /** The search for a caller ends after this many steps, since recursion could make it endless. */
 const MAX_HOPS = 200;
@@ -82,10 +85,10 @@ export class CallSums {
     return path.find(({ caller }) => this.of(caller).a > 0)?.caller ?? 0;
   }
 
-  /** Returns the innermost call of a path, without helpers that call whatever they are given. */
+  /** Returns the innermost call of a path, skipping higher-order callers such as `forEach`. */
   callOn(path: readonly Call[]): CallNames {
     const { names } = this.#attribution.functions;
-    const { caller } = path.find((call) => !HELPER.test(names[call.caller]!)) ?? path[0]!;
+    const { caller } = path.find((call) => !HIGHER_ORDER.test(names[call.caller]!)) ?? path[0]!;
     return { caller, callee: path[0]!.callee };
   }
 

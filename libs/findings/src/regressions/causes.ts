@@ -10,7 +10,10 @@ import type { Measurement } from "./measure.ts";
 import { mapSides } from "./row-table.ts";
 import { testShare } from "./shares.ts";
 
-/** Names the functions, libraries and lines in which a cost center changed. */
+/**
+ * Names the functions, libraries and lines in which a cost center changed. A cost center is the
+ * code that a stack is charged to, usually its deepest own function (see `attribution.ts`).
+ */
 export class Causes {
   readonly #measurement: Measurement;
 
@@ -42,7 +45,9 @@ export class Causes {
     return isNamed ? causes : causes.toSpliced(1, 0, deepest!);
   }
 
-  /** Names a cost center without looking into it. */
+  /**
+   * Returns a cost center as a single cause, without following the change into its inner functions.
+   */
   whole(costCenter: TestedCostCenter): FindingCause {
     const { attribution, self, tests } = this.#measurement;
     const subtree = attribution.subtrees.get(costCenter.column.costCenter);
@@ -94,7 +99,8 @@ export class Causes {
     const name = names.indexOf(location.functionName);
     const library = findLibrary(this.#measurement, [name, names.indexOf(location.callee)]);
     if (sum(costCenter.column.a) > 0) return { ...location, ...library };
-    // A new function is only the end of a new path. The release has also changed where that begins.
+    // The function is new in side B, so some older function has begun to call it, perhaps through
+    // other new ones. If that caller is own code, we name it too.
     const all = new CallSums(attribution, byFunctionNode);
     const start = all.oldCallerOn(all.pathTo(name, tests.unchanged.load));
     const isOwn = start !== 0 && attribution.index.origins[start] === "own";
@@ -106,8 +112,9 @@ export class Causes {
   }
 
   /**
-   * A function that was there before, and now does more by itself, is the cause. Otherwise its
-   * caller is, because it has begun to call it, or calls it more.
+   * Decides which end of a call to blame. The callee is the cause if it existed in side A, and now
+   * does more by itself. Otherwise the caller is, because it has begun to call it, or calls it
+   * more.
    */
   #locateCall(costCenter: TestedCostCenter, { caller, callee }: CallNames): Location {
     const { attribution, byFunctionNode, tests } = this.#measurement;

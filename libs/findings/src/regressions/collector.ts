@@ -41,12 +41,14 @@ export function testCollector(measurement: Measurement, profileTypeId: string): 
     const root = (rootOf[node] = rootOf[lines.parent[node]!]! || (isRoot[name] ? name : 0));
     if (root !== 0) byRoot.set(root, (byRoot.get(root) ?? 0) + self.b[node]!);
   }
+  // Column 0 sums the collector, and column 1 all code outside the language's runtime.
   const columnOf = costItemOf.map((costItem, node) =>
     rootOf[node] === 0 ? (costItems[costItem]!.costCenter === RUNTIME ? NO_COLUMN : 1) : 0,
   );
   const [collector, code] = sumColumns(rows, columnOf, 2);
-  // A collector may have a fixed cost, so its share rises when the load falls. It must have grown
-  // beyond that.
+  // A collector may have a fixed cost, so its share rises when the load (the work of the newer side
+  // B, divided by that of A) falls. To rule that out, we also test it against `steady`: the other
+  // code as if its load had not fallen.
   const load = sum(code!.b) / sum(code!.a);
   const factor = Math.max(1, fixedCostLoad(measurement) / load);
   const steady = mapSides(code!, (values, side) => (side === "b" ? values.map((x) => x * factor) : values));

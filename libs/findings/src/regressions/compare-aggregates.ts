@@ -26,7 +26,10 @@ import { type Details, type SummaryContext, summarize } from "./summary.ts";
 import { type TestedCostCenter, testTogether, type CostCenterTests } from "./significance.ts";
 import { discountWaits, isLockTime, evaluateLocks } from "./waits.ts";
 
-/** Aggregates are grouped by the endpoint labels, and both sides have the same time buckets. */
+/**
+ * The aggregates are grouped by `ENDPOINT_LABELS`, which name the kind of request, such as
+ * `http_route`. Both sides have the same time buckets.
+ */
 export interface ComparedAggregates extends Sides<readonly Aggregate[]> {
   readonly tree: LineTree;
   readonly isGauge: boolean;
@@ -151,7 +154,8 @@ function describeWork(measurement: Measurement, options: FindingOptions): Outcom
   );
   const outcome = describeEvaluation(measurement, evaluation);
   const nameProblem = findNameProblem(measurement, evaluation.verdict);
-  // A new runtime may have slowed down all the other code.
+  // With a new version of the language runtime, code may only seem faster because all other code
+  // has become slower.
   const isDoubtedFall = evaluation.verdict === "faster" && runtimeChangeOf(options.builds) !== undefined;
   if (nameProblem || isDoubtedFall) {
     const doubt = nameProblem ?? { type: "slower_rest" as const, name: outcome.causes[0]!.functionName };
@@ -199,7 +203,10 @@ function describeEvaluation(
   };
 }
 
-/** If no function stands out, the largest one could hide the most, so it sets the interval. */
+/**
+ * Estimates the change if no function stands out. The confidence interval is as wide as that of the
+ * least certain test, because that code could hide the largest change.
+ */
 function noiseEstimate(tests: CostCenterTests, counted: readonly TestedCostCenter[]): Estimate {
   const together = testTogether(tests, counted);
   const widest = largest([together, ...tests.costCenters], (test) => test.changeHigh - test.changeLow)!;

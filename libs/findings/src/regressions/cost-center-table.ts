@@ -19,9 +19,9 @@ import {
 import { testShare } from "./shares.ts";
 
 /**
- * The cost centers and cost items that are large enough to be tested, without the runtime. A cost
- * center is the code that a stack is charged to, usually an own function, and cost items divide it
- * by callee.
+ * The cost centers and cost items that are large enough to be tested, without the language's
+ * runtime. A cost center is the code that a stack is charged to, usually a function of the user's
+ * own code, and cost items divide it by callee.
  */
 export interface CostCenterTable {
   readonly layout: Layout;
@@ -32,7 +32,7 @@ export interface CostCenterTable {
 
 export interface CostCenterColumn extends Column {
   readonly costCenter: number;
-  /** Whether the cost center was formed because it had changed. */
+  /** Whether the cost center is a function with all its callees, split off because it changed. */
   readonly isSubtree: boolean;
   /** Empty if there is only one item, since its test would repeat that of the cost center. */
   readonly costItems: readonly CostItemColumn[];

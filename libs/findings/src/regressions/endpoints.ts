@@ -3,9 +3,9 @@
  * samples name their endpoint, we measure the load (growth in work) of each endpoint, and rescale
  * the newer side B to the traffic mix of side A.
  *
- * The runtime works for all endpoints, but its samples mostly have no label. So it must not follow
- * the load of the little code that has no label either. The runtime keeps its proportion to all
- * code instead.
+ * The language's runtime, such as the garbage collector, works for all endpoints, but its samples
+ * mostly name none. Rescaling it with the little other code that names no endpoint would be wrong,
+ * so we rescale it such that it keeps its proportion to all code.
  */
 import type { Aggregate } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
@@ -50,6 +50,7 @@ export function normalizeMix(
     load: endpointLoad(costCenterTableOf(attribution, endpoint.sides), load, minReference),
   }));
   const meanLoad = sum(measured.map((endpoint) => endpoint.a * endpoint.load)) / kept.a;
+  // Each side's total without the runtime, after B's endpoints have been rescaled.
   const evenCode = {
     a: sum(measured.map(({ sides }) => codeTotal(attribution, sides.a))),
     b: sum(measured.map((each) => (codeTotal(attribution, each.sides.b) * meanLoad) / each.load)),

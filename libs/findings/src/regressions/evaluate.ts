@@ -4,6 +4,9 @@
  * harmless explanations: more requests of one kind (`traffic-mix.ts`), cost that came from another
  * function (`findOffsets`), and a fixed cost, trend or warm-up (`real-step.ts`). Falls are
  * considered only afterwards, and have to pass tests of their own.
+ *
+ * Side A is the baseline, and side B is compared with it. The load is how much more work B did. The
+ * sides are "side by side" if they ran at the same time.
  */
 
 import { largest, sum } from "@hearth/analysis/statistics";
@@ -35,7 +38,10 @@ import { testShare } from "./shares.ts";
 import { TrafficMix } from "./traffic-mix.ts";
 
 export interface Evaluation {
-  /** A finding calls a shift in the traffic `mix` "changed", and cost that `moved` "unchanged". */
+  /**
+   * "mix" is a shift in the traffic mix, which users see as the verdict "changed". "moved" is cost
+   * that only moved between functions, which they see as "unchanged".
+   */
   readonly verdict: Exclude<Verdict, "leak" | "too_early" | "changed"> | "mix" | "moved";
   /** The cost centers that the verdict is about, the most certain one first. */
   readonly causes: readonly TestedCostCenter[];
@@ -62,7 +68,10 @@ export type Doubt =
   /** The cost center gained share, but that is no real step in cost. */
   | { readonly type: "fixed_cost" | "trend" | "warm_up"; readonly costCenter: TestedCostCenter };
 
-/** Each check of a path takes a pass over the tree, so only the leading causes get one. */
+/**
+ * Looking for a call path that ran more often takes a pass over the tree, so we do it only for this
+ * many of the cost centers that rose.
+ */
 const MAX_CHECKED_PATHS = 8;
 
 /** Decides what the tests mean. "uniform" says that the total moved, evenly across the code. */
@@ -101,7 +110,7 @@ function mayLackRequests(measurement: Measurement, costCenter: TestedCostCenter)
   return isCanary && !(hasOtherCode(measurement, costCenter) && costCenter.changeHigh <= -MIN_CHANGE);
 }
 
-/** Keeps only the causes of "slower" that are real steps in cost. */
+/** Drops the causes of "slower" that a fixed cost, a trend or a warm-up explains. */
 function withRealSteps(measurement: Measurement, rise: Evaluation | undefined): Evaluation | undefined {
   if (rise?.verdict !== "slower") return rise;
   const { causes, counted } = rise;
@@ -143,6 +152,10 @@ function hasSameMix({ isSideBySide, isByEndpoint }: Measurement): boolean {
   return isSideBySide || isByEndpoint;
 }
 
+/**
+ * Tells whether each cost center is a request handler that changed evenly throughout, as it would
+ * if only the number of its requests had changed.
+ */
 function areWholeHandlers(measurement: Measurement, costCenters: readonly TestedCostCenter[]): boolean {
   if (hasSameMix(measurement)) return false;
   const traffic = new TrafficMix(measurement);
@@ -156,6 +169,7 @@ function explainRise(measurement: Measurement): Evaluation | undefined {
   const traffic = new TrafficMix(measurement);
   const paths = risen.slice(0, MAX_CHECKED_PATHS).map((costCenter) => traffic.findBusierPath(costCenter));
   const busierName = paths.find((path) => path !== undefined);
+  // The cost centers whose rise no busier call path explains.
   const alone = risen.filter((_, i) => (i < paths.length ? paths[i] : busierName) === undefined);
   if (busierName !== undefined && totalChangeOf(alone) < totalChangeOf(risen) / 2)
     return { verdict: "mix", causes: risen, counted: risen, busierName };

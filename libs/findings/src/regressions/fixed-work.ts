@@ -1,9 +1,9 @@
 /*
  * In production, more cost may mean more load, so only proportions say something about the code. In
- * a benchmark the work is known, and the total says something too. The two tests complement each
- * other: the total shows code that is uniformly slower, but it moves with the speed of the machine.
- * Proportions don't, so they show a smaller change in one function. docs/guides/performance-gate.md
- * has more.
+ * a benchmark the work is known, and the total says something too. So we compare the runs of a
+ * baseline (side A) and a candidate (side B) in two ways. The total shows code that is uniformly
+ * slower, but it moves with the speed of the machine. Proportions don't, so they show a smaller
+ * change in one function. docs/guides/performance-gate.md has more.
  */
 import { mean, sum } from "@hearth/analysis/statistics";
 
@@ -14,7 +14,7 @@ import { significantZ } from "./shares.ts";
 export interface FixedWork {
   /** The cost of one unit of work in each run, above 0. Undefined if the work is unknown. */
   readonly costs: Sides<readonly number[]> | undefined;
-  /** The variance of the logarithm of B ÷ A that is due to sampling. */
+  /** The variance of log(cost of B / cost of A) that is due to the profiler's random sampling. */
   readonly samplingVariance: number;
   /** The comparison of the sides' proportions, if both have stacks. */
   readonly finding: Finding | undefined;
@@ -27,7 +27,10 @@ export interface FixedWorkOptions {
   readonly noise: number;
   /** The number of benchmarks that are evaluated together. Each is a chance for a false alarm. */
   readonly testCount: number;
-  /** Whether the runs of the same number shared a core. Their totals then decide alone. */
+  /**
+   * Whether the nth runs of A and B ran at the same time on one CPU core. The verdict then depends
+   * only on their totals.
+   */
   readonly isPaired?: boolean;
 }
 
@@ -45,7 +48,10 @@ export interface FixedWorkVerdict extends Estimate {
 
 /** The expected noise counts as much as this many further runs. */
 const PRIOR_RUNS = 2;
-/** A machine's speed also drifts from one side's runs to the other's, which no spread reveals. */
+/**
+ * A machine's speed also drifts between the runs of A and those of B, which the spread within a
+ * side does not reveal. We assume that the drift is this share of the expected noise.
+ */
 const DRIFT_SHARE = 0.4;
 
 /** Decides whether the same work costs more in B than in A. */
@@ -84,6 +90,7 @@ function testTotal(
     verdict: change > maxIncrease ? rise : -shift > margin && -change > maxIncrease ? "faster" : "unchanged",
     basis: "total",
     change,
+    // The 95% confidence interval.
     changeLow: Math.expm1(shift - 1.96 * error),
     changeHigh: Math.expm1(shift + 1.96 * error),
     smallestVisibleChange: Math.max(maxIncrease, Math.expm1(margin)),

@@ -50,7 +50,10 @@ export function sumInclusive(
   return columns;
 }
 
-/** A tree of the outermost calls of the wanted functions. Call 0 is its root. */
+/**
+ * A tree of the calls of the wanted functions, without recursive calls, which would count twice.
+ * Call 0 is its root.
+ */
 interface Calls {
   readonly parent: readonly number[];
   readonly column: readonly number[];

@@ -1,8 +1,8 @@
 /*
- * A *cost center* is a piece of code that is tested as one: usually an own function with the
- * library code that it calls, or else a whole part of the program. If the cost center just ran more
- * often, the proportions inside it stayed the same. If they did not, the function whose share rose
- * most steeply is where the code has changed.
+ * A *cost center* is a piece of code that is tested as one: usually a function of the application's
+ * own code with the library code that it calls, or else a whole part of the program. If the cost
+ * center just ran more often, the proportions inside it stayed the same. If they did not, the
+ * function whose share rose most steeply is where the code has changed.
  */
 import { largest } from "@hearth/analysis/statistics";
 
@@ -32,8 +32,8 @@ const MAX_CHANGES = 3;
 
 /**
  * Looks inside the cost centers that moved most. A cost center that was not significant as a whole
- * becomes so if the functions that stand out in it are, and it changed at least half as much as
- * they did. Otherwise, cost only moved within the cost center.
+ * becomes significant if the functions that stand out in it are significant together, and it
+ * changed at least half as much as they did. Otherwise, cost only moved within the cost center.
  */
 export function inspectCostCenters(
   attribution: Attribution,
@@ -70,6 +70,7 @@ interface Search {
   readonly self: Sides<Float64Array>;
   /** Flags the nodes that are still to be searched. */
   readonly isInside: Uint8Array;
+  /** 1 if the cost center's cost rose, and -1 if it fell. */
   readonly direction: number;
   /** New work divided by old work. For a fall it is inverted, as the search swaps the sides. */
   readonly load: number;

@@ -17,10 +17,12 @@ import { summarize } from "./summary.ts";
 import { type CostCenterTable, costCenterTableOf } from "./cost-center-table.ts";
 import { movedCostCenters, testCostCenters } from "./significance.ts";
 
-/** A change that was found without a version label to point at it. */
+/** A change whose time was found from the profiles themselves, rather than from a new version. */
 export interface LastingChange {
   readonly timeMs: number;
-  /** Side A, the time before the change, ends here. It is empty if a leak grew from the start. */
+  /**
+   * Side A, the time before the change, ends here. Side A is empty if a leak grew from the start.
+   */
   readonly beforeEndMs: number;
   /** Side B starts here. The bucket in which the change happened belongs to neither side. */
   readonly afterStartMs: number;
@@ -68,7 +70,8 @@ function findChangePoint(
 ): number | undefined {
   const splits = [...bucketsMs.keys()].slice(MIN_SIDE_BUCKETS, -MIN_SIDE_BUCKETS);
   if (splits.length === 0) return undefined;
-  // Code gets a column if it is large in a part of the range, since it may be new in that part.
+  // The table tracks only large pieces of code separately. It is enough to be large in one eighth
+  // of the range, since new code may run only in that part.
   const eighths = Map.groupBy(aggregates, ({ startMs }) =>
     Math.floor((8 * bucketsMs.indexOf(startMs)) / bucketsMs.length),
   );
@@ -86,7 +89,10 @@ function findChangePoint(
   return best[key] > 0 ? best.at : undefined;
 }
 
-/** Divides the rows of a table's side A into those before a bucket and those after it. */
+/**
+ * Takes a table that has all time buckets on side A, and returns one with the rows before
+ * `bucketMs` on side A and those after it on side B.
+ */
 function splitTable(
   { layout, costCenters, rest }: CostCenterTable,
   rowTotals: readonly number[],

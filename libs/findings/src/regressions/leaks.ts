@@ -15,7 +15,7 @@ import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import { locateChange } from "./locate-change.ts";
 
 export interface Leak {
-  /** Its change is a fraction of the old median heap of an instance. */
+  /** Its `change` is the growth as a fraction of the median heap of an instance in A. */
   readonly cause: FindingCause;
   /** The whole heap of a leaking instance at the start of B, and at its highest point. */
   readonly heap: Sides<number>;
@@ -23,8 +23,8 @@ export interface Leak {
 
 /**
  * Finds a function whose live memory keeps growing in B, and did not in A. If A is empty, the
- * growth is measured against the start of B. The interval is the range of the growth among the
- * instances.
+ * growth is measured against the start of B. `changeLow` and `changeHigh` of the cause are the
+ * smallest and the largest growth among the leaking instances.
  */
 export function findLeak(
   attribution: Attribution,
@@ -92,7 +92,10 @@ export function findOldLeak(
   return within(aggregates.a) && within(aggregates.b)?.cause.functionName;
 }
 
-/** With two instances of different sizes, one more row would tip the median of all rows. */
+/**
+ * Returns the median heap of each instance group. A median over all rows (time buckets) would jump
+ * between the heaps of two unequal instances, depending on which of them has one more row.
+ */
 function instanceHeapsOf(side: SideRows): number[] {
   return Array.from(Map.groupBy(heapsOf(side), (_, row) => side.instanceGroups[row]).values(), (heaps) =>
     median(heaps),
@@ -164,7 +167,10 @@ function restartedGrowth(series: MemorySeries, oldPeak: number): number {
     : 0;
 }
 
-/** A buffer that is emptied whenever it is full, and then doubled, has a flat floor. */
+/**
+ * Measures a leak by its rising peaks. For example, a buffer that is emptied and doubled whenever
+ * it is full has a flat floor.
+ */
 function peakGrowth(series: MemorySeries, oldPeak: number): number {
   const peaks = quartersOf(series).map((quarter) => Math.max(...quarter));
   const growth = steadyGrowth(peaks);

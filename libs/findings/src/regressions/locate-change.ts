@@ -1,8 +1,8 @@
 /*
  * Line numbers shift between versions, so the lines of two versions cannot be compared by number.
  * We align them as a diff would, using the cost of their callees instead of their text. A *cost
- * center* is the code that a stack is charged to, usually its deepest own function, and *cost
- * items* divide it by callee.
+ * center* is the code that a stack is charged to, usually its deepest function in the application's
+ * own code, and *cost items* divide it by callee.
  */
 import { compareText, sourceFileOf } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
@@ -28,7 +28,8 @@ const MAX_ALIGNED_LINES = 200;
 /**
  * Finds the function, callee and line in which a cost center changed most.
  *
- * @param self - the value of each node of the line tree, scaled so that the sides are comparable.
+ * @param self - the value of each node of `attribution.lines`, scaled so that the sides are
+ *   comparable.
  */
 export function locateChange(
   attribution: Attribution,
@@ -45,8 +46,8 @@ export function locateChange(
   const { name, callee } = costItems[costItem]!;
   const lines = mapSides(self, (values) => linesOf(attribution, values, name));
   const functionName = functions.names[name]!;
-  // The line must be one of the newer side, B. If B has none that lost cost, the costly line was
-  // removed.
+  // We can name only a line of the newer side, B. If the cost fell but no line of B lost any, the
+  // costly line was removed, and we name none.
   const line = largest(alignLines(lines), (aligned) => Math.sign(change) * aligned.change);
   const isClear = line !== undefined && line.change / change >= 0.1 && line.number > 0;
   return {

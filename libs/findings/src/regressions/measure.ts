@@ -1,8 +1,8 @@
 /*
- * Collects the evidence for a verdict. It normalizes the traffic of the endpoints, groups code that
- * changed together, tests each cost center (the code that a stack is charged to, usually its
- * deepest own function) against the unchanged code, and looks inside those that moved most.
- * `evaluate.ts` then decides what the numbers mean.
+ * Collects the evidence for a verdict. It corrects for a different mix of requests among the
+ * service's endpoints, groups code that changed together, tests each cost center (the code that a
+ * stack is charged to, usually its deepest own function) against the unchanged code, and looks
+ * inside those that moved most. `evaluate.ts` then decides what the numbers mean.
  *
  * A *load* is a ratio of sums over whole sides, the newer B divided by A, so it includes their
  * lengths. With equal traffic, ten minutes of B against an hour of A have a load of 1/6.
@@ -40,6 +40,7 @@ export interface Measurement {
   readonly steadyLoad: number;
   /** The load that B would have if each instance had done as much per second as one of A. */
   readonly instanceLoad: number;
+  /** Whether both sides ran at the same time, as with a canary. */
   readonly isSideBySide: boolean;
   /** Whether most samples were compared within their endpoint. */
   readonly isByEndpoint: boolean;
@@ -101,8 +102,8 @@ function isSideBySide(bucketsMs: Sides<readonly number[]>): boolean {
  */
 
 /**
- * Tests new code against the old code that it has crowded out. Returns `tests` if these already
- * know the load, or if the cost may only have moved from the old code to the new.
+ * Tests new code against the old code that it has crowded out. Returns `tests` unchanged if
+ * they could measure the load, or if the cost may only have moved from the old code to the new.
  *
  * @param self - the self value of each node of the function tree.
  * @param steadyLoad - the load that B would have if it had done as much work per second as A.

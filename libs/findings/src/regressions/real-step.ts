@@ -12,7 +12,10 @@ import type { Measurement } from "./measure.ts";
 import { angleOf } from "./shares.ts";
 import { referenceFor, type TestedCostCenter } from "./significance.ts";
 
-/** Code whose share has changed: a cost center, or the garbage collector. */
+/**
+ * Code whose share has changed: the garbage collector, or a cost center (the code that a stack is
+ * charged to, usually its deepest function in the user's own code).
+ */
 export interface MovedShare {
   readonly column: Column;
   /** The code against which the share is measured. */
@@ -32,8 +35,10 @@ interface Point {
 }
 
 /**
- * Returns the largest ratio of B to A that a fixed cost can have. A timer costs the same in each
- * instance. A steady client costs the same in the whole service, however many instances share it.
+ * Returns the largest ratio of B to A that a fixed cost (one that doesn't follow the traffic) can
+ * have. A timer costs the same in each instance. A steady client costs the same in the whole
+ * service, however many instances share it, but we allow for that only if the sides ran at
+ * different times.
  */
 export function fixedCostLoad({ instanceLoad, steadyLoad, isSideBySide }: Measurement): number {
   return isSideBySide ? instanceLoad : Math.max(instanceLoad, steadyLoad);
@@ -42,7 +47,7 @@ export function fixedCostLoad({ instanceLoad, steadyLoad, isSideBySide }: Measur
 /**
  * Tells whether a cost center only stands out because the rest has fallen. A quiet process does the
  * same work less efficiently, so if the total fell to a quarter, the cost center must have doubled
- * per second.
+ * per second (the square root of the fall) to count as slower.
  */
 export function isFixedCost(measurement: Measurement, costCenter: TestedCostCenter): boolean {
   const { rows } = measurement;

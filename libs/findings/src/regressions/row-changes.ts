@@ -16,7 +16,10 @@ import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import type { Measurement } from "./measure.ts";
 import { testShare } from "./shares.ts";
 
-/** A listed row's change for the same work, as a fraction of the old total, with a 95% interval. */
+/**
+ * The change of a row (a function or call pair in a comparison's list) after correcting for the
+ * amount of work done, as a fraction of the old total, with a 95% interval.
+ */
 export interface RowChange {
   readonly sameWorkChange: number;
   readonly sameWorkChangeLow: number;
@@ -24,7 +27,10 @@ export interface RowChange {
   readonly isSignificant: boolean;
 }
 
-/** Estimates a row's change from its total on each side. The tested sample may lack the row. */
+/**
+ * Estimates a row's change from its total on each side. The tests may have used only some of the
+ * profiles, which need not contain the row.
+ */
 export interface RowChanges {
   readonly ofFunction: (name: string, values: Sides<number>) => RowChange;
   readonly ofPair: (pair: PairNames, values: Sides<number>) => RowChange;
@@ -70,11 +76,11 @@ const MIN_REPLICATED_Z = 8.3;
  * changed, or if many instances that ran side by side agree on it. The latter shows changes that
  * are too small for a finding. The rows of a gauge are not corrected for load.
  *
- * @param read - the sums of the aggregates, before their traffic mix was normalized.
+ * @param rawSums - the sums of the tested profiles, before B was given the endpoint mix of A.
  */
 export function rowChangesOf(
   measurement: Measurement,
-  read: Sides<FunctionSums>,
+  rawSums: Sides<FunctionSums>,
   isGauge: boolean,
 ): RowChanges {
   const { attribution, self, tests } = measurement;
@@ -95,11 +101,11 @@ export function rowChangesOf(
     changed: sumsWhere((costCenter) => isGauge || changedCostCenters.has(costCenter)),
     runtime: sumsWhere((costCenter) => costCenter === RUNTIME),
   };
-  // The aggregates may be a sample, so they only tell how the given values divide into layers.
+  // We may have tested only some profiles, so their sums only give the proportions of the layers.
   const layersOf = (list: List, row: number, values: Sides<number>): Layers<number> => {
     const layer = (name: keyof Layers<number>): Sides<number> =>
       mapSides(values, (value, side) => {
-        const inAggregates = read[side][list][row];
+        const inAggregates = rawSums[side][list][row];
         if (inAggregates) return sums[name][side][list][row]! * (value / inAggregates);
         return name === "all" ? value : 0;
       });

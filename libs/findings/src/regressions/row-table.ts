@@ -1,6 +1,7 @@
 /*
- * The tests work on tables. A row is one instance group in one time bucket, and a column is a piece
- * of code, such as a function. The scatter between the rows tells how noisy a column is.
+ * The statistical tests for regressions work on tables. A row is one instance group (a service's
+ * instances are hashed into a few groups) in one time bucket, and a column is a piece of code, such
+ * as a function. The scatter between the rows tells how noisy a column is.
  */
 import type { Aggregate } from "@hearth/analysis";
 import { sum } from "@hearth/analysis/statistics";
@@ -24,9 +25,7 @@ export interface SideLayout {
   readonly total: number;
   /** The value of one sample, or 0 if it is unknown. */
   readonly sampleValue: number;
-  /**
-   * If known, the profiles in the fullest time bucket, which are in proportion to the instances.
-   */
+  /** If known, the most profiles in any time bucket. It stands in for the number of instances. */
   readonly profilesPerBucket?: number;
 }
 
@@ -62,7 +61,8 @@ export function rowsOf(aggregates: readonly Aggregate[]): SideRows {
 }
 
 /**
- * The aggregates of a row divide the same profiles by endpoint, so their counts must not be added.
+ * Returns the number of profiles in a row. Its aggregates split the same profiles by endpoint (the
+ * kind of request that a sample worked for), so their counts must not be added.
  */
 export function profileCountOf(row: readonly Aggregate[]): number {
   return Math.max(1, ...row.map(({ profileCount }) => profileCount));

@@ -1,7 +1,7 @@
 /*
  * Totals cannot separate load from code, but proportions can: more load leaves the proportion
  * between two pieces of code as it was. This test asks whether one piece of code has changed its
- * share against a reference. Shares are compared as angles, 2·asin(√q), whose variance hardly
+ * share against a reference. Shares are compared as angles, 2·asin(√share), whose variance hardly
  * depends on the size of the share. This is the arcsine transformation, and a difference of angles
  * is Cohen's h. docs/internals/finding-method.md has the formulas. Side A is the older selection. A
  * column has a value for each row, which is one instance group in one time bucket.
@@ -27,7 +27,7 @@ export const MIN_PICKED_Z = significantZ(300);
 
 const Z_95 = 1.96;
 
-/** The share of this angle is 99.9%. The odds of a larger one would make an interval endless. */
+/** Caps shares at 99.9%. Near 100%, the odds and thus the confidence interval become infinite. */
 const MAX_ANGLE = angleOf(0.999);
 
 const NO_EVIDENCE: ShareTest = { z: 0, change: 0, changeLow: 0, changeHigh: 0, changeAt: () => 0 };
@@ -44,9 +44,10 @@ export function testShare(layout: Layout, code: Column, reference: Column, floor
   if (referenceA <= 1e-9 * layout.a.total || referenceB <= 1e-9 * layout.b.total) return NO_EVIDENCE;
   const a = shareOf(layout.a, code.a, reference.a);
   const b = shareOf(layout.b, code.b, reference.b);
-  // One canary has no scatter among instances, but may be as unusual as any of the old ones.
-  const fewer = b.groupCount < a.groupCount ? layout.a.profilesPerBucket! / layout.b.profilesPerBucket! : 0;
-  const error = Math.sqrt(a.variance + Math.max(b.variance, fewer * a.groupVariance || 0) + floor ** 2);
+  // A single canary shows no scatter among instances, but may be as unusual as any old instance. So
+  // B gets at least A's variance among instances, scaled by how many times fewer it has.
+  const ratio = b.groupCount < a.groupCount ? layout.a.profilesPerBucket! / layout.b.profilesPerBucket! : 0;
+  const error = Math.sqrt(a.variance + Math.max(b.variance, ratio * a.groupVariance || 0) + floor ** 2);
   const changeAt = (z: number): number =>
     ((oddsOf(a.angle + z * error) - oddsOf(a.angle)) * referenceA) / layout.a.total;
   const z = (b.angle - a.angle) / error;

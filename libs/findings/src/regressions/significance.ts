@@ -11,13 +11,19 @@ import {
   type UnchangedCode,
 } from "./cost-center-table.ts";
 
-/** A cost center is the code that a stack is charged to, usually an own function. */
+/**
+ * A cost center is the code that a stack is charged to, usually a function of the service's own
+ * code, rather than of a library or the runtime.
+ */
 export interface CostCenterTests {
   readonly layout: Layout;
   readonly unchanged: UnchangedCode;
   /** The share of the older side, not counting the runtime, that belongs to the unchanged code. */
   readonly unchangedShare: number;
-  /** False if too little code stayed the same to measure the load. */
+  /**
+   * False if too little code stayed the same to measure the load, that is, how much work the
+   * service was given.
+   */
   readonly isLoadKnown: boolean;
   readonly costCenters: readonly TestedCostCenter[];
   /** The smallest `z` (in standard errors) that counts as a change, given the number of tests. */

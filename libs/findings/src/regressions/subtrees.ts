@@ -1,6 +1,7 @@
 /*
- * Each stack is charged to a *cost center*, usually its deepest own function. That hides three
- * kinds of change:
+ * Each stack is charged to a *cost center*, usually its deepest own function (one of the
+ * application, not of a library). We compare an older side A with a newer side B, and call the
+ * ratio of the work that they did the *load*. That hides three kinds of change:
  * - In large, flat code, many small functions grow under one caller, and pass for load.
  * - A library function that many own functions call adds a little to each of them.
  * - If one cost center is most of the program, nothing is left to compare it with.
@@ -29,6 +30,7 @@ const MAX_ROUNDS = 12;
 /** Only this many of the functions that moved most are examined in each round. */
 const MAX_CANDIDATES = 50;
 
+/** A change in some code's share of the total. `direction` is 1 for a rise, and -1 for a fall. */
 interface Move {
   /** A cost center, or a function. */
   readonly id: number;
@@ -149,6 +151,8 @@ function firstRealMove(
     const path = sums.pathTo(id, load);
     const caller = sums.of(sums.oldCallerOn(path));
     const outside = loadWithout(caller);
+    // If the cost has only moved here from elsewhere under the same caller, that caller has not
+    // gained. We cannot tell for a caller that is most of the program.
     const isFollowed =
       caller.a > MIN_DOMINATING_SHARE * sums.total.a ||
       gainOf(caller, outside) >= gainOf(path[0]!, outside) / 2;
@@ -157,7 +161,7 @@ function firstRealMove(
   return undefined;
 }
 
-/** Returns the own function that has most of a move, if there is one. */
+/** Returns the cost center of the own function that causes most of a move, if there is one. */
 function dominantCenterOf(
   { costItems, index }: Attribution,
   byCenter: readonly Sides<number>[],

@@ -31,6 +31,7 @@ export interface Details {
   readonly doubt?: { readonly type: Doubt["type"] | NameProblem["type"]; readonly name: string } | undefined;
 }
 
+/** A finding that has not been put into words yet. */
 type Measured = Omit<Finding, "summary">;
 
 /** Puts a finding into words. Every client shows these sentences, so that they all agree. */

@@ -1,8 +1,10 @@
 /*
  * Profiles don't count calls, so a function that runs more often looks like one that became slower.
  * But if one kind of request arrives more often, everything under its handler grows together.
- * Further down, traffic cannot explain that: the caller would have grown too. A *cost center* is
- * the piece of code under test, usually an own function with the library code that it calls.
+ * If a function below a handler grows alone, traffic cannot be the cause, since the handler's other
+ * code would have grown too. A *cost center* is the piece of code under test, usually one of the
+ * service's own functions with the library code that it calls. `a` is a cost before the change, `b`
+ * the cost after it, and `load` the factor by which the service's amount of work has changed.
  */
 import { largest, sum } from "@hearth/analysis/statistics";
 
@@ -46,7 +48,10 @@ export class TrafficMix {
     return handler === undefined ? undefined : attribution.functions.names[handler];
   }
 
-  /** Tells whether a cost center is a handler in which nothing stands out. */
+  /**
+   * Tells whether a cost center is a handler that changed evenly: no function inside it stands out,
+   * and no part of it has a z-score more than 10% above that of the whole.
+   */
   isWholeHandler({ column, inner, z, decidingZ }: TestedCostCenter): boolean {
     const { name } = this.#measurement.attribution.costItems.find(
       ({ costCenter }) => costCenter === column.costCenter,
@@ -98,7 +103,11 @@ export class TrafficMix {
     )?.name;
   }
 
-  /** A handler is called back by foreign code, or is the first place where the program branches. */
+  /**
+   * A handler is an own function that a framework or the standard library calls, or the first place
+   * where the program branches: each of the callers above it has most of the program's cost (the
+   * trunk), or is foreign code above an own function.
+   */
   #isHandler(name: number): boolean {
     const { attribution, tests } = this.#measurement;
     const { origins } = attribution.index;

@@ -17,7 +17,10 @@ export function isLockTime(profileTypeId: string): boolean {
   return /^(?:mutex|block):[^:]*:nanoseconds:/u.test(profileTypeId);
 }
 
-/** Withdraws the verdict "slower" for wall time, unless some code has grown steeply. */
+/**
+ * Changes the verdict "slower" to "unclear" for a profile type that measures waiting, such as wall
+ * time, unless some code has grown steeply.
+ */
 export function discountWaits(
   { steadyLoad }: Measurement,
   evaluation: Evaluation,
@@ -60,9 +63,10 @@ export function evaluateLocks({ tests, steadyLoad }: Measurement, level = Infini
   };
   const costCenters = tests.costCenters
     .filter(({ column }) => ratioOf(column) >= MIN_LOCK_FACTOR * steadyLoad)
+    // A single burst raises the mean far above the median.
     .filter(({ column }) => median([...column.b]) >= mean([...column.b]) / 4)
     .sort((x, y) => changeOf(y.column) - changeOf(x.column));
-  // If a function was renamed, the total has not grown.
+  // A renamed function looks like new waiting, so cap the change at the growth of the total.
   const change = Math.min(
     changeOf(columnOfAll(layout, costCenters)),
     layout.b.total / steadyLoad / layout.a.total - 1,

@@ -1,9 +1,9 @@
 /*
  * The first step of a comparison. A difference says something about the code only if both sides did
- * the same kind of work. A plan names two versions and the longest times that they may be read for.
- * From the totals of their instances, this step picks comparable times and instances. Side A is the
- * older one. A *cohort* is a group of instances with the same kind of traffic and machine, such as
- * a region.
+ * the same kind of work. The request names two versions, and the longest time span that each may be
+ * read for. From the totals of their instances, this step picks comparable times and instances.
+ * Side A is the older one. A *cohort* is a group of instances with the same kind of traffic and
+ * machine, such as a region.
  */
 import { isGauge, type LabeledUsage, mergeUsage, type TimeGrid } from "@hearth/analysis";
 import { INSTANCE_GROUP_COUNT } from "@hearth/analysis/aggregate-layout";
@@ -26,12 +26,18 @@ import { type Bounds, chooseTimes } from "./times.ts";
 type Instances = Sides<readonly LabeledUsage[]>;
 
 export interface SidesRequest extends Sides<ComparedSelection>, Pick<Bounds, "breaksMs"> {
-  /** The times are chosen only for a release. Other comparisons keep those of their plan. */
+  /** The kind of comparison. We choose times only for `release`, and keep them for other kinds. */
   readonly type: string;
   readonly profileTypeId: string;
-  /** For a step in cost, whether one version ran alone. New instances can then be a release. */
+  /**
+   * For the type `step` (a lasting change in usage), whether only one version ran. If its instances
+   * were replaced at that time, that can be a release that the version label does not show.
+   */
   readonly isSoleVersion?: boolean | undefined;
-  /** The cohort of an earlier regression stays apart, or the healthy ones would dilute it. */
+  /**
+   * An earlier finding, with its cohort as `pool`. If it is a regression, that cohort is compared
+   * separately, because the healthy cohorts would dilute it.
+   */
   readonly earlier?: { readonly pool?: Cohort | undefined; readonly finding: Finding };
 }
 
@@ -42,7 +48,7 @@ export interface Pair extends Sides<ComparedSelection> {
 export interface ChosenSides {
   /** The cohort in which side B does the most work comes first. */
   readonly pairs: readonly Pair[];
-  /** Says why, if there are no pairs. */
+  /** The finding to report if there are no pairs. It says why nothing can be compared. */
   readonly otherwise: Finding;
   /** Whether the instances of side A made way for new ones between the sides. */
   readonly isReplacement: boolean;
@@ -144,7 +150,10 @@ function longestLives(instances: readonly LabeledUsage[], span: TimeSpan): strin
   return [matcher(name, "=~", literalPattern(longest))];
 }
 
-/** Returns the whole service if its instances were replaced, or else the largest such place. */
+/**
+ * Returns the empty cohort (the whole service) if its instances were replaced, or else the largest
+ * region, cluster or other place in which they were.
+ */
 function replacedCohort(spans: Sides<TimeSpan>, instances: Instances): Cohort | undefined {
   if (isReplacement(spans, instances)) return {};
   const cohorts = placesOf(instances.b);

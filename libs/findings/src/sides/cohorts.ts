@@ -53,8 +53,9 @@ export function unevenLabel(
 }
 
 /**
- * Any label can define cohorts if both sides have served under one of its few values. That rules
- * out addresses, labels such as `pod_template_hash`, and the colors of a blue-green deployment.
+ * Any label can define cohorts if it has few values, and side A did real work under a value that
+ * side B has too. That rules out addresses, labels such as `pod_template_hash`, and the colors of a
+ * blue-green deployment.
  */
 function definesCohorts(
   name: string,

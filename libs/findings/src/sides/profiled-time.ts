@@ -77,7 +77,10 @@ function paceOf(recorded: Recorded, usage: Usage): number {
   return lengthOf(life) / profiledMs(recorded, usage, life) || 1;
 }
 
-/** A leak grows with the time on the clock, so a gauge has no pauses. */
+/**
+ * Returns the milliseconds of a step in which nothing was profiled. A gauge, such as the live heap,
+ * has no such pauses, because a leak grows with the time on the clock.
+ */
 function pauseIn({ grid, isGauge }: Recorded, usage: Usage, step: number): number {
   const startMs = grid.startMs + step * grid.stepMs;
   if (isGauge || startMs < usage.firstMs || startMs + grid.stepMs > usage.lastMs) return 0;

@@ -42,12 +42,13 @@ export function chooseTimes(
     });
   const overlapMs = older.end - newer.start;
   const candidates = [around(newer.start, newer.start)];
-  // A young heap says little when it is set against an old one at the same time.
+  // Gauges are not compared side by side, because a new process has a smaller heap than an old one.
   if (!recorded.isGauge && overlapMs > MAX_INSTANT_MS) {
     const end = Math.min(older.end, newer.end);
     const fullMs = advance(recorded, usages.b, { fromMs: end, byMs: -SIDE_MS });
     const together = { start: Math.max(older.start, newer.start, fullMs), end };
-    // Once the release has taken over, it gets all kinds of request, which a canary may not.
+    // Prefer the time after the rollout, when the release gets all kinds of request. A canary may
+    // not.
     const afterRollout = around(overlapMs < MAX_GAP_MS ? newer.start : older.end, older.end);
     candidates.unshift(afterRollout, { a: together, b: together });
   }
@@ -106,8 +107,9 @@ export function beforeAndAfter(
 }
 
 /**
- * A version is idle while its instances have far less work than those of the other. The old one
- * must also have less than it used to, because the new one may just be several times as slow.
+ * Returns the span in which each version serves, rather than being idle. A version is idle while
+ * its instances have far less work than those of the other. The old one must also have less than it
+ * used to, because the new one may just be several times as slow.
  */
 function servingSpans(
   { grid, isGauge }: Recorded,
@@ -120,6 +122,7 @@ function servingSpans(
   const usual = median(levels.a.filter((_, step) => usages.b.counts[step] === 0)) || Infinity;
   const others = { a: levels.b.map((level) => Math.min(level, usual)), b: levels.a };
   return mapSides(usages, ({ firstMs, lastMs, intervalMs }, side) => {
+    // Each step votes 1 if the version serves, -1 if it is idle, and 0 if it has no profiles.
     const votes = levels[side].map((level, step) => {
       if (Number.isNaN(level)) return 0;
       return !isGauge && level < MIN_BUSY_RATIO * others[side][step]! ? -1 : 1;

@@ -46,6 +46,7 @@ export interface OperationInfo {
    * be granted.
    */
   readonly permission: string;
+  /** The user or role that makes the request. */
   readonly identity: string;
   readonly bucket: string;
   readonly endpoint: string;

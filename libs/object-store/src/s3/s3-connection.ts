@@ -77,6 +77,7 @@ export class S3Connection implements AsyncDisposable {
     return this.#address.origin;
   }
 
+  /** Describes the credentials in use, for error messages. */
   get identity(): string {
     return this.#credentials.identity;
   }

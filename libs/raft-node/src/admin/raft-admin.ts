@@ -91,7 +91,7 @@ const RETRY_FOR_MS = 1_000;
 const POLL_MS = 10;
 
 /**
- * Executes admin requests on the leader. The functions in the `plan-…` files decide whether a
+ * Executes admin requests on the leader. The functions in `plans.ts` decide whether a
  * request is allowed. This class then starts the change and waits for the result.
  *
  * Methods that change the group can throw:
@@ -163,6 +163,7 @@ export class RaftAdmin {
     planFrom: (facts: LeaderFacts) => ChangePlan,
     signal: AbortSignal,
   ): Promise<void> {
+    // Before the voters change, a log entry that changes nothing proves which of them are alive.
     const proof = await this.#startChange(currentTerm, (facts) => planProof(facts, planFrom(facts)), signal);
     const proven = (facts: LeaderFacts): LeaderFacts =>
       proof.type === "started" ? provenBy(facts, proof.index) : facts;

@@ -20,7 +20,7 @@ export interface RaftNodeServiceDeps extends RaftAdminDeps {
   /** The `host:port` address at which other nodes can reach this node. */
   readonly name: string;
   readonly build: Build;
-  /** The newest command version that this node can apply. */
+  /** The newest version of the format of log commands that this node can apply. */
   readonly newestCommandVersion: number;
   /** Returns the command version that this node currently writes. */
   readonly commandVersion: () => number;

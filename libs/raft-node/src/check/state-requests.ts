@@ -39,7 +39,7 @@ export interface StateRequest {
 }
 
 export interface StateResponse {
-  /** The newest command version that the node can apply. */
+  /** The node's state machine version, which is the newest whose commands it can apply. */
   readonly stateVersion: number;
   /**
    * The node's digest at the requested checkpoint. It is undefined if the node does not have that

@@ -124,6 +124,7 @@ function statusOf(log: GroupLog, isEmpty: boolean) {
   if (!identity || !node) throw new UnavailableError("this metastore node is still starting");
   const { term, leader = "", role: raftRole } = node.status();
   return {
+    // `BEGUN` means that the node has the initial state of a new cluster, and has never voted.
     state: term <= FIRST_TERM ? NodeState.BEGUN : NodeState.MEMBER,
     clusterId: identity.clusterId,
     nodeId: identity.nodeId,

@@ -74,7 +74,7 @@ export interface RaftGroupSettings extends RaftLogSettings {
   /** The address on which this node listens for peers, or undefined if it runs alone. */
   readonly listen: { readonly host: string; readonly port: number } | undefined;
   readonly tls: MutualTls | undefined;
-  /** Interval between checks of the members' states. Default: 5 s. */
+  /** Interval between comparisons of the members' state machines. Default: 5 s. */
   readonly checkEveryMs?: number | undefined;
 }
 

@@ -267,8 +267,8 @@ function merge(batch: Batch, write: ReadyWrite): void {
   const { truncateAfter } = write;
   if (truncateAfter) {
     while (batch.entries.length > 0 && batch.entries.at(-1)!.index > truncateAfter.index) batch.entries.pop();
-    const mayReachDisk = batch.entries.length === 0 && !isAtOrAfterSnapshot(batch, truncateAfter);
-    if (mayReachDisk && truncateAfter.index < (batch.truncateAfter?.index ?? Infinity)) {
+    const mayTruncateDisk = batch.entries.length === 0 && !isAtOrAfterSnapshot(batch, truncateAfter);
+    if (mayTruncateDisk && truncateAfter.index < (batch.truncateAfter?.index ?? Infinity)) {
       batch.truncateAfter = truncateAfter;
     }
   }

@@ -26,6 +26,7 @@ export interface HardState {
 export const HARD_STATE_FILE = "hard-state";
 export const PAGE_BYTES = 4096;
 const PAGE_COUNT = 4;
+/** "HST2" in ASCII. */
 const MAGIC = 0x48_53_54_32;
 
 export class HardStateFile implements AsyncDisposable {

@@ -137,6 +137,7 @@ interface Candidate {
    * initial state was loaded.
    */
   readonly header: SnapshotHeader | undefined;
+  /** Whether any snapshot file exists, even a corrupt one. */
   readonly hasFiles: boolean;
 }
 
@@ -145,9 +146,9 @@ interface Candidate {
  * from the rest of its group. A marked node refuses to start until its folders have been emptied,
  * because its snapshots may contain the bad state.
  */
-const FILE = "state-diverged";
-const TEMPORARY_FILE = `${FILE}.tmp`;
-const MAX_BYTES = 4096;
+const DIVERGENCE_FILE = "state-diverged";
+const TEMPORARY_FILE = `${DIVERGENCE_FILE}.tmp`;
+const MAX_DETAIL_BYTES = 4096;
 
 /**
  * Writes the divergence marker file. The file is durable by the time the promise resolves.
@@ -160,7 +161,7 @@ export async function markDiverged(directory: Directory, detail: string): Promis
     await file.writeAt(0, new TextEncoder().encode(detail));
     await file.sync();
   }
-  await directory.rename(TEMPORARY_FILE, FILE);
+  await directory.rename(TEMPORARY_FILE, DIVERGENCE_FILE);
   await directory.sync();
 }
 
@@ -395,8 +396,8 @@ function identityOf(cluster: ClusterSettings): { name: string; peers: readonly s
  * node counts as diverged whenever the file exists, even if its contents are corrupt.
  */
 async function readDivergence(directory: Directory): Promise<string | undefined> {
-  const file = await directory.open(FILE);
+  const file = await directory.open(DIVERGENCE_FILE);
   if (!file) return undefined;
   await using _ = file;
-  return new TextDecoder().decode(await file.readAt(0, MAX_BYTES));
+  return new TextDecoder().decode(await file.readAt(0, MAX_DETAIL_BYTES));
 }

@@ -9,6 +9,7 @@ export class ForeignEnvelopeError extends DomainError {
   readonly code = Code.PermissionDenied;
 }
 
+/** Matches `name/incarnation`. See {@link NodeId}. */
 const NODE_ID = /^[^\s/]{1,200}\/(?:0|[1-9][0-9]{0,15})$/u;
 const HOST_AND_PORT = /^(?:\[[0-9a-fA-F:.]+\]|[^\s:/?#@[\]\\]+):[0-9]{1,5}$/u;
 

@@ -9,6 +9,7 @@ import { TOOLS, type Tool, type ToolContext } from "./tools.ts";
 
 export interface McpDeps {
   readonly version: string;
+  /** Whether the tools accept the path of a local profile file in place of a service. */
   readonly hasFiles: boolean;
   /** Is called once for each call of a tool, so that calls don't share their warnings. */
   readonly contextFor: (signal: AbortSignal) => ToolContext;
@@ -60,7 +61,7 @@ async function call(
     api.isExact = input["exact"] === true;
     const { blocks, link } = await tool.run(input, context);
     const estimate = leastPrecise(api.estimates);
-    // The note comes first, because a long result loses its end.
+    // The note comes first, because a long result is truncated.
     const note = estimate ? [paragraph(`${describeEstimate(estimate)} To avoid that, set exact.`)] : [];
     const result = plainText({ blocks: [...note, ...blocks], link }, warnings);
     return { content: [{ type: "text", text: result }] };
@@ -71,7 +72,10 @@ async function call(
   }
 }
 
-/** Names are untrusted. These two errors quote their names; other messages are quoted whole. */
+/**
+ * Names from profiles are untrusted, so the assistant must see them in quotes. The first two error
+ * types below quote such names themselves. Other messages are quoted whole.
+ */
 function errorText(error: unknown): Text {
   if (error instanceof NoDataError || error instanceof InvalidQueryError) return error.message;
   return error instanceof DomainError ? text`The call failed: ${message(error.message)}` : "internal error";

@@ -10,7 +10,7 @@ const MAX_WARNING_LENGTH = 250;
 const MAX_LINK_BYTES = 800;
 const MAX_WARNINGS = 2;
 
-/** Names are untrusted, so they are quoted and cannot end their quotes. */
+/** Names are untrusted, so they are quoted, and any quote inside them is escaped or replaced. */
 const STYLE: Style = {
   words: (words) => cut(words, MAX_WORDS_BYTES),
   message: (words) => JSON.stringify(elided(words, MAX_MESSAGE_LENGTH)),

@@ -22,11 +22,14 @@ import {
 } from "../index.ts";
 import * as z from "zod";
 
-/** What a tool needs for one call. */
+/** What a tool of the Model Context Protocol (MCP) server needs for one call. */
 export interface ToolContext {
   readonly server: Server;
   readonly nowMs: number;
-  /** Opens a local file, or returns undefined if the name is not a path. Only stdio has files. */
+  /**
+   * Opens a local file, or returns undefined if the name is not a path. It is set only if the MCP
+   * server runs locally, over stdio.
+   */
   readonly openFile?: (name: string, type: string | undefined) => Promise<Source | undefined>;
 }
 

@@ -64,7 +64,7 @@ export function hasFailed(output: string): boolean {
   return /^(?:FAIL|--- FAIL|panic:)/mu.test(output);
 }
 
-/** Returns the metric that measures the same as a profile type. */
+/** Returns the benchmark metric, such as `B/op`, that measures the same as a profile type. */
 export function metricOf(profileTypeId: string): string {
   if (/:alloc_space:/u.test(profileTypeId)) return "B/op";
   return /:alloc_objects:/u.test(profileTypeId) ? "allocs/op" : "ns/op";

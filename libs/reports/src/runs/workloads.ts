@@ -34,7 +34,7 @@ export interface Workload {
   readonly runs: Sides<readonly Run[]>;
   /** The cost of one unit of work in each run. Undefined if the amount of work is unknown. */
   readonly costs: Sides<readonly number[]> | undefined;
-  /** The variance of the logarithm of B ÷ A that is due to sampling. */
+  /** The variance of the logarithm of B ÷ A that is due to the profiler's sampling. */
   readonly samplingVariance: number;
 }
 
@@ -51,7 +51,7 @@ const ROUNDING_NANOS = 5e6;
 
 /** Finds the work that both sides have done: each Go benchmark, or else the whole program. */
 export async function findWorkloads(sides: Sides<CheckedSide>): Promise<Workloads> {
-  // V8 reports the time in which a program waits as a function.
+  // V8 reports the time in which a program waits as a function, whose stacks we drop.
   const runsOf = async ({ source }: CheckedSide) =>
     (await source.runs()).map((run) => keepStacks(run, (name) => name === "(idle)", false));
   const runs = { a: await runsOf(sides.a), b: await runsOf(sides.b) };
@@ -139,7 +139,8 @@ function wholeProgram(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): W
 function costOf({ source, isPaired }: CheckedSide, run: Run, index: number): number {
   const isCpuTime = source instanceof FileSource && /:cpu:nanoseconds:/u.test(source.type.id);
   const coverage = source instanceof FileSource ? source.files[index]?.coverage : undefined;
-  // On one core, a program and its collector's threads divide their work differently in each run.
+  // Paired runs share one core, on which a program and its garbage collector's threads divide their
+  // work differently each time. So we take the CPU time of the whole run.
   if (coverage && isPaired) return coverage.runNanos;
   return Math.min(totalOf(run), coverage && isCpuTime ? coverage.profiledNanos + ROUNDING_NANOS : Infinity);
 }

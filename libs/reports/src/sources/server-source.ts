@@ -36,7 +36,7 @@ export class ServerSource implements Source {
   readonly benchmarkOutputs = [];
   readonly #omitsEbpf: boolean;
 
-  /** @throws {NoDataError} with the nearest names, if there are no such profiles. */
+  /** @throws {NoDataError} that suggests similar service names, if there are no such profiles. */
   static async open(server: Server, selection: Selection): Promise<ServerSource> {
     const { name, type, range } = selection;
     const request = { labelSelector: selectorFor(name), ...rangeFields(range) };
@@ -138,7 +138,7 @@ export class ServerSource implements Source {
     return api.download(QuerierService.method.selectMergeProfile, request, signal);
   }
 
-  /** Returns one run with the sum of the profiles, or none if the given part has no samples. */
+  /** Returns the sum of the profiles as a single `Run`, or none if the selection has no samples. */
   async runs(selector?: string, range?: TimeRange): Promise<readonly Run[]> {
     const { readFile } = await import("@hearth/formats/local-file");
     const pprof = new Blob([await this.download(selector, range)]);

@@ -36,7 +36,7 @@ export interface Sides<Value> {
 }
 
 export interface ListOptions {
-  /** The row limit of each list. Half of the functions are chosen by self, and half by total. */
+  /** The row limit of each list. Half of the functions are chosen by self value, half by total. */
   readonly maxRows: number;
   readonly search?: string;
   /** The function whose callers and callees are wanted. */

@@ -26,7 +26,7 @@ export const TYPE_NAMES: readonly string[] = Object.keys(SHORT_NAMES);
  *
  * @param wanted - a short name, a sample type such as `alloc_space`, the start of an ID such as
  *   `mutex:contentions`, or an ID.
- * @param owner - names what has the types, for the error.
+ * @param sourceName - names the service or file, for the error.
  * @throws {NoDataError} if none of the types fits.
  */
 export function chooseType(wanted: string, typeIds: readonly string[], sourceName: string): string {

@@ -11,7 +11,10 @@ export interface Scaling {
   /** See {@link comparedSamplingInterval}. */
   readonly samplingInterval: number;
   readonly isSameWork: boolean;
-  /** Formats a value of A, or a scaled value of B. Omits "cores" or "threads": see `caption`. */
+  /**
+   * Formats a value of A, or a scaled value of B, without a unit such as "cores", which `caption`
+   * states.
+   */
   readonly format: Format;
   /** Explains the formatted values, such as "In cores. B is scaled to the same work as A." */
   readonly caption: string;
@@ -65,7 +68,10 @@ export function scalingOf(
   };
 }
 
-/** Returns the most that a sample of A or of the scaled B stands for, or 0 if both are exact. */
+/**
+ * If a comparison was estimated from a subset of the samples, returns the largest value that one
+ * sample of A or of the scaled B stands for. Returns 0 if both sides were read in full.
+ */
 export function comparedSamplingInterval(
   { a, b, estimate }: Pick<Comparison, "a" | "b" | "estimate">,
   scale: number,

@@ -2,7 +2,7 @@ import { errorOf, ESTIMATE_HEADER, type Estimate, type EstimateHeader } from "@h
 
 import { capitalize } from "./names.ts";
 
-/** The error of a result that was estimated from a subsample. */
+/** The margin of error of a result that was estimated from a subset of the samples. */
 export type EstimateWarning = Omit<EstimateHeader, "otherWarningsLength">;
 
 /** Returns a response's estimate, and apart from it the warnings about an incomplete result. */
@@ -23,7 +23,10 @@ export function describeEstimate({ claim, errorPercent }: EstimateWarning): stri
   return `Estimated from a part of the samples. ${capitalize(claim)} ±${errorPercent}%.`;
 }
 
-/** Says how large a function could be without appearing in an estimate. */
+/**
+ * Says how large a function could be without appearing in an estimate. The text starts with
+ * "estimate could have missed", so the caller must put a word such as "This" before it.
+ */
 export function describeDetectionLimit({ samplingInterval, total }: Estimate): string {
   const percent = Math.min(100, (100 * errorOf(0, samplingInterval)) / total);
   return `estimate could have missed up to ${Number(percent.toPrecision(2))}% of the total of all stacks`;

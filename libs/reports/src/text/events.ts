@@ -16,8 +16,8 @@ export interface EventText extends Statement {
 
 /**
  * Describes an event (a lasting change, leak or spike) with the same words and numbers on every
- * screen. If its finding (the verdict on the code) says how much changed, the change in total is
- * left out, so that one event has one number.
+ * screen. If its finding (the verdict on the code) says how much the code's cost changed, we leave
+ * out `totalChange`, the change in overall usage, so that one event has one number.
  */
 export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: number): EventText {
   const { totalChange, finding, after, timeMs } = event;

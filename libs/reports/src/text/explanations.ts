@@ -28,7 +28,10 @@ export function describePlan(plan: Json<PlanExplanation>): string[] {
   ];
 }
 
-/** Describes a running exact query. The counts are missing if another frontend was asked. */
+/**
+ * Describes a running query that reads all samples instead of estimating. The counts are missing if
+ * we asked a query frontend other than the one that runs it.
+ */
 export function describeProgress({ readCount, finishedCount = 0 }: Json<QueryProgress>): string {
   return `Reading all samples…${readCount ? ` ${finishedCount} of ${plural(readCount, "part")}` : ""}`;
 }

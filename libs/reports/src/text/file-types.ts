@@ -9,7 +9,8 @@ export function typesOfFile(
   // By convention, a pprof file lists its main type last.
   if (format === "pprof") return { typeIds, defaultIndex: typeIds.length - 1 };
   const common = typeIds.indexOf(sortTypeIds(typeIds)[0]!);
-  // If the CPU time is derived from wall-clock samples, the user has asked for those.
+  // If a sample stands for the same time in both types, the CPU time was derived from wall-clock
+  // samples. The user chose to record those, so we show them.
   const isDerived =
     sampleTypes[0]!.type === "wall" && sampleTypes[0]!.sampleValue === sampleTypes[common]!.sampleValue;
   return { typeIds, defaultIndex: isDerived ? 0 : common };

@@ -1,7 +1,7 @@
 /*
- * The changes within a filter are those of the profiles that it selects. But a filter on a version
- * hides the predecessor that its release is compared with. So the verdicts on releases come from a
- * second request, which leaves out the matchers on versions.
+ * Lists the changes in usage among the profiles that a label filter selects. A filter such as
+ * `version="2"` hides version 1, with which that release must be compared. So the verdicts on
+ * releases come from a second request, which leaves out the matchers on versions.
  */
 import type { ChangeEvent, ChangeReport, Release, ServiceChanges } from "@hearth/findings";
 import { isRegression } from "@hearth/findings/verdicts";
@@ -46,7 +46,10 @@ export function scopeSelector({ serviceName, filters }: ChangeScope): string {
   return `{${[service, filters].filter(Boolean).join()}}`;
 }
 
-/** Both lists describe one service, with an entry for each profile type that is worth listing. */
+/**
+ * Copies the selected versions' releases, and the events blamed on them, from `all` (fetched
+ * without version matchers) to `selected`. Both lists describe one service, by profile type.
+ */
 function withReleases(selected: readonly ServiceChanges[], all: readonly ServiceChanges[]): ServiceChanges[] {
   const versions = new Set(selected.flatMap(({ selectedVersions = [] }) => selectedVersions));
   const isSelected = (release: Release | undefined): boolean => !!release && versions.has(release.version);

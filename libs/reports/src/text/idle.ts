@@ -19,7 +19,8 @@ export function describeIdle(
   const shareOf = (some: typeof frames): number => some.reduce((sum, { value }) => sum + value, 0) / total;
   const share = shareOf(frames);
   if (!(share >= MIN_IDLE_SHARE && share < 1 - 1e-9)) return "";
-  // These threads do real work, such as compression, so the note must not call them idle.
+  // Node.js's helper threads do real work, such as compression, so the note must not call them
+  // idle.
   const threads = shareOf(frames.filter(({ name }) => name.includes("Non JS threads")));
   const parts = [
     share > threads && `${formatShare(share - threads)} in idle frames`,

@@ -4,7 +4,7 @@ export const NO_VALUE = "(not set)";
 export const LIBRARIES_EXPLANATION =
   "Each library includes what it calls in the standard library and the runtime, but not other libraries or your code.";
 
-/** The labels in which SDKs name themselves. Newer SDKs may set only the scope. */
+/** The labels in which SDKs name themselves. Newer SDKs may set only OpenTelemetry's scope name. */
 export const LANGUAGE_LABELS = ["pyroscope_spy", "otel.scope.name", "otel_scope_name"];
 
 const LANGUAGES: readonly (readonly [RegExp, string])[] = [

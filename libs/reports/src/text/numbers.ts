@@ -47,8 +47,8 @@ export function formatChange(change: number): string {
 }
 
 /**
- * Formats an estimated change in whole percent, as the server's verdicts do. From 1,000% on, which
- * is usual for lock waits, it is a multiple such as "+25×".
+ * Formats an estimated relative change in whole percent, like the summary of a finding. From 1,000%
+ * on, which is usual for lock waits, it is a multiple such as "+25×".
  */
 export function formatEstimate(change: number): string {
   return formatSigned(change, (size) =>

@@ -85,7 +85,7 @@ export function fallbackType(wanted: string, available: readonly string[]): stri
   return available.find((id) => wanted === "" || isEquivalentType(id, wanted));
 }
 
-/** Returns the value of the `type` parameter. Links omit the default type. */
+/** Returns the value of `type` in the UI's URLs, which omit the default type. */
 export function typeParam(id: string): string {
   return id === CPU_TYPE_ID ? "" : id;
 }

@@ -1,4 +1,4 @@
-/** The words and names with which the UI and the command show and create recording rules. */
+/** The words and names with which the UI and the CLI show and create recording rules. */
 import { parseFunctionName } from "@hearth/analysis";
 import type { ListRuleStatusesResponse, RuleStatus } from "@hearth/proto/hearth/v1";
 import type { RecordingRule } from "@hearth/proto/settings/v1";

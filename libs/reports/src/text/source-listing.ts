@@ -1,4 +1,4 @@
-/* Annotates a function's source lines with their costs, for the UI and the command. */
+/* Annotates a function's source lines with their costs, for the UI and the CLI. */
 import { parseFunctionName } from "@hearth/analysis";
 import type { LineCost as LineCostMessage } from "@hearth/proto/hearth/v1";
 
@@ -141,8 +141,10 @@ function mayBeIn(texts: readonly string[], line: number, name: string): boolean 
 }
 
 /**
- * A call through a variable or by the runtime has no name in the source. A missing name therefore
- * counts only if no line has its callee, and one shift puts half of the calls in place.
+ * Tells whether the calls that the profile reports are on other lines of the source. A callee's
+ * name may be missing from its line for a good reason, as in a call through a variable or by the
+ * runtime. So we require that no line names its callee, and that shifting all line numbers by the
+ * same amount, such as +3, makes at least half of them do so.
  */
 function haveCallsMoved(texts: readonly string[], costs: readonly LineCost[]): boolean {
   const calls = costs.flatMap(({ line = 0, callees = [] }) => {

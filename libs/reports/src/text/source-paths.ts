@@ -61,12 +61,13 @@ export function matchPaths(file: Omit<ProfiledFile, "functionName">, paths: read
     while (shared < segments.length && segments.at(-1 - shared) === wanted.at(-1 - shared)) shared++;
     const isInRoot = root.every((folder, index) => segments[index] === folder);
     const isWhole = isInRoot && shared >= segments.length - root.length;
-    // An image may have any folder as `/app`, but `net/http/server.go` is not `api/server.go`.
+    // A matching name is enough for an absolute path, because a container image may have any folder
+    // as `/app`. It is not for a relative one: `net/http/server.go` is not `api/server.go`.
     const matchesNameOnly = shared === 1 && wanted.length > 1 && !isAbsolute(file.localPath) && !isWhole;
     if (shared === 0 || shared < minShared || matchesNameOnly) return 0;
-    // A folder on a disk also holds the installed packages, which have many common names.
+    // A checkout may contain installed packages too, whose files must not match by name alone.
     if (shared < dependencyDepth(path)) return 0;
-    // The other two criteria only break ties.
+    // The number of shared segments decides. `isInRoot` and `isWhole` only break ties.
     return 4 * shared + 2 * Number(isInRoot) + Number(isWhole);
   };
   const byScore = Map.groupBy(new Set(paths.filter((path) => path.endsWith(name))), scoreOf);
@@ -111,7 +112,7 @@ function fromFileUrl(path: string): string {
 
 /**
  * Derives paths from the class name, because Java profiles have at most a bare file name.
- * `GetLineCosts` puts the folders of the package before that name, but not the source root.
+ * The API method `GetLineCosts` prepends the package's folders, but not `src/main/java/`.
  */
 function javaPaths(path: string, functionName: string): string[] | undefined {
   const [, folders, extension] = /^(.+\/)[^/]+\.(java|kt)$/.exec(path) ?? [];

@@ -109,7 +109,10 @@ export function describeRange(text: RangeText, nowMs: number): string {
   return range.fromMs < range.toMs ? formatRange(range, nowMs) : "Invalid time range";
 }
 
-/** Parses the `window` parameter. Returns the part of the window that is within `range`, if any. */
+/**
+ * Parses the UI's URL parameter `window`, the period that the user has selected on a chart. Returns
+ * the part of it that is within `range`, if any.
+ */
 export function parseWindow(text: string, range: TimeRange): TimeRange | undefined {
   const [, from, to] = /^(\d+)-(\d+)$/u.exec(text) ?? [];
   const fromMs = Math.max(range.fromMs, Number(from) * 1000);

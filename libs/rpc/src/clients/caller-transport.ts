@@ -13,9 +13,9 @@ import { timeLeftMs } from "./service-pool.ts";
  * calls pass through `hearth.gateway.v1.GatewayService`, so they behave the same in memory and over
  * the network. Failed calls reject with a `DomainError`.
  *
- * The users of this transport, such as the ruler, run on the main thread, and a tenant's data
- * decides how large the responses are. Responses are therefore limited in size, and decoded a
- * little at a time.
+ * The users of this transport, such as the ruler (which evaluates recording rules), run on the main
+ * thread, and a tenant's data decides how large the responses are. Responses are therefore limited
+ * in size, and decoded a little at a time.
  *
  * @param gatewayFor - returns the transport to a process that serves the RPC service of this name.
  * @param onResponse - is told the size of each response before it is decoded, and may throw.

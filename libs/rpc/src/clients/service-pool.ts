@@ -153,12 +153,12 @@ export class ServicePool implements Transport, AsyncDisposable {
     for (;;) {
       const dueMs = clock.monotonicMs() + this.#settings.refreshMs;
       do await clock.sleep(QUICK_REFRESH_MS, stop);
-      while (this.#isComplete && clock.monotonicMs() < dueMs);
+      while (this.#areAllAvailable && clock.monotonicMs() < dueMs);
       await this.#refresh();
     }
   }
 
-  get #isComplete(): boolean {
+  get #areAllAvailable(): boolean {
     return this.#members.length > 0 && this.#members.every((member) => member.isAvailable);
   }
 

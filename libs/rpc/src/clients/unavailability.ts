@@ -36,6 +36,7 @@ export class UnavailabilityTracker {
    * timed out without reaching any process, and the original `reason` otherwise.
    */
   explain(reason: DomainError): DomainError {
+    // If the bucket failed an earlier attempt, that says more than the timeout.
     if (reason instanceof DeadlineExceededError && isStorageFailure(this.#last)) return this.#last;
     const isBusy = this.#clock.monotonicMs() - this.#attemptStartMs > CONNECT_WITHIN_MS;
     if (this.#last === undefined || isBusy || !(reason instanceof DeadlineExceededError)) return reason;

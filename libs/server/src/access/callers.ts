@@ -48,7 +48,7 @@ export function fairnessKeyOfClient({ identity, tenants }: Caller): string {
 
 /**
  * Returns the fairness key for a caller on an internal port. Each port has a key of its own, so
- * that a flood of internal calls doesn't cost Raft its connections.
+ * that a flood of internal calls cannot displace the connections to Raft's port.
  */
 export function fairnessKeyOfPeer(
   { request }: Caller,

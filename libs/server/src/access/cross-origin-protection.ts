@@ -130,6 +130,8 @@ export function crossOriginProtection(
     const route = options.declared?.find(
       (each) => !READ_ONLY_HTTP_METHODS.has(each.method) && options.pathPrefix + each.path === path,
     );
+    // With authentication, the host name does not matter for a session cookie, nor for a route that
+    // needs no role, such as signing in.
     const needsOnlyOrigin = sentAs === "cookie" || (sentAs !== undefined && route?.role === "none");
     const problem = (needsOnlyOrigin ? originProblem : browserProblem)(
       { origin, fetchSite: fetchSite?.toString(), host: authorityOf(headers) },

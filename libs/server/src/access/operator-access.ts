@@ -2,7 +2,7 @@
  * Operator functions change the cluster or delete data. Without `-auth.file`, there are no roles,
  * so anybody may read what they show, but by default only callers on the server's own machine may
  * change anything. The rule applies to everything that is registered as an operator service or
- * route, so a new one is protected without asking for it.
+ * route, so a new one is protected automatically.
  */
 import type { DescMethod } from "@bufbuild/protobuf";
 import { MethodOptions_IdempotencyLevel as Idempotency } from "@bufbuild/protobuf/wkt";

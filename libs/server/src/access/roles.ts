@@ -31,7 +31,8 @@ declare module "fastify" {
 }
 
 /**
- * Extracts what a posted form acts on, for the audit log. Padding could hide it in the raw form.
+ * Extracts what a posted form acts on, for the audit log. We cannot just log the raw form, in which
+ * a caller could hide the target behind padding.
  */
 type FormTarget = (form: URLSearchParams) => string;
 

@@ -1,6 +1,6 @@
 /**
- * Bounds the number of a process's connections, and the memory that they and their requests take
- * before any body is counted. All ports share one instance, as they share memory and open files.
+ * Bounds the number of a process's connections, and the memory that they and their requests take,
+ * not counting request bodies. All ports share one instance, as they share memory and open files.
  *
  * Everything is charged to a fairness key, usually a tenant. A connection belongs to
  * {@link UNAUTHENTICATED} until a request on it authenticates. A request has its own fairness key,

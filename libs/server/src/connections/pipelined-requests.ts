@@ -96,7 +96,8 @@ class Pipeline {
     if (this.#hasMore) socket.pause().unshift(rest);
     // We can free the buffer, because Node's parser copies the body bytes that it passes on.
     else if (this.#bodyBytesLeft > 0) freeChunk(bytes);
-    // A paused socket fills up to two buffers. Within a body, `UnreadRequests` counts them.
+    // A paused socket fills up to two read buffers. We count them here, unless we are within a body
+    // of known length, for which `UnreadRequests` does.
     const usedBytes = this.#hasMore && this.#bodyBytesLeft === 0 ? 2 * READ_BYTES : 0;
     if (usedBytes !== this.#countedBytes) this.#count(usedBytes - this.#countedBytes);
     this.#countedBytes = usedBytes;

@@ -108,7 +108,10 @@ function queueOf({ socket, url = "" }: IncomingMessage): string {
   return JSON.stringify([socket.remoteAddress, url.split("?", 1)[0]]);
 }
 
-/** Probes use HTTP/1, where a connection cannot bring hundreds of requests at once. */
+/**
+ * Recognizes health probes. Only HTTP/1 counts, because one HTTP/2 connection could put hundreds of
+ * requests into their queue at once.
+ */
 function isProbe({ httpVersionMajor, url = "" }: IncomingMessage): boolean {
   return httpVersionMajor === 1 && /^[^?]*\/(?:ready|live)(?:\?|$)/u.test(url);
 }

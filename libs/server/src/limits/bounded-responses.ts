@@ -55,8 +55,8 @@ const MIN_COUNTED_BYTES = 1024;
 type Response = ServerResponse | Http2ServerResponse;
 
 /**
- * Limits the memory of the responses that are complete but not sent yet. Such a response is out of
- * reach of all limits on queries, and a client that reads nothing can keep it for minutes.
+ * Limits the memory of the responses that are complete but not sent yet. The limits on queries no
+ * longer count such a response, and a client that reads nothing can keep it for minutes.
  *
  * A new response is never rejected, since its client may well be reading. Instead, the tenant that
  * has the most bytes waiting loses its oldest response. Unauthenticated clients lose theirs first,

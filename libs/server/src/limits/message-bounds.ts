@@ -133,6 +133,7 @@ function countFields(schema: DescMessage, bytes: Uint8Array, maxFields: number):
       } else {
         const length = reader.uint32();
         if (field === "numbers") {
+          // Each number takes at least one byte, so the length is an upper bound on their count.
           count += length;
           reader.pos += length;
         } else countWithin(field, reader.pos + length);

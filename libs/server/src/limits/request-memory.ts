@@ -21,7 +21,9 @@ const START_READ_FRACTION = 0.5;
  */
 const MAX_ESTIMATED_FRACTION = 1 / 8;
 
-/** However large the largest request is, the rest together may use this fraction of the limit. */
+/**
+ * However much the largest request holds, all others together may use this fraction of the limit.
+ */
 const MIN_OTHERS_FRACTION = 1 / 8;
 
 /** Node reads this much from a socket at once, so a smaller body may have arrived already. */
@@ -57,7 +59,10 @@ export class UnreadRequests {
   }
 }
 
-/** Starts a request under a lower limit, so that those with a reservation have room to finish. */
+/**
+ * Starts a request for which no memory could be reserved. It is rejected at a lower limit, so that
+ * the requests with a reservation have room to finish.
+ */
 function beginWithoutReservation(account: Account): void {
   account.fraction = START_READ_FRACTION;
   account.begin();

@@ -72,7 +72,9 @@ export interface OutageDeps {
   readonly retryAfterMs: number;
 }
 
-/** Tells health probes, users and agents on every path why the server is unable to start. */
+/**
+ * Tells health probes, users and profiling agents on every path why the server is unable to start.
+ */
 export function registerOutageRoutes(app: FastifyInstance, deps: OutageDeps): void {
   app.get("/live", needs("none"), (_, reply) => reply.type("text/plain; charset=utf-8").send("alive\n"));
   app.get("/ready", needs("none"), ({ raw }, reply) => {

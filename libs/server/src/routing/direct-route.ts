@@ -84,6 +84,7 @@ function directMethods(options: DirectRouteOptions): ReadonlyMap<string, DirectM
   const gate = requestGate(options.admit, options.services);
   for (const [path, method] of unaryMethods(options.services, options.readMaxBytes)) {
     const hasEmptyResponse = method.spec.method.output.fields.length === 0;
+    // Only client-facing listeners have `admit`.
     if (options.admit !== undefined && !hasEmptyResponse) continue;
     const url = options.pathPrefix + path;
     methods.set(url, { ...method, label: routeLabel(url), gate });

@@ -32,6 +32,7 @@ const recordSchema = z.object({
     name: z.string(),
     goBuildId: z.string(),
     otelFileId: z.string(),
+    /** `FileMetadata.Type`: 1 is a full executable, and 2 has only its debug information. */
     type: z.literal([1, 2]),
   }),
   startedUnixMs: z.int(),
@@ -50,9 +51,12 @@ const indexedSchema = z.object({
   /** A `full` index maps addresses to functions and lines, and a `names` index has no lines. */
   state: z.enum(["full", "names", "failed"]),
   problem: z.string().optional(),
-  /** The build ID of a file with part of the DWARF. Once that is uploaded, we index again. */
+  /**
+   * The build ID of a missing file that holds part of the DWARF data. Once it is uploaded, we index
+   * again.
+   */
   missingSupplement: z.string().optional(),
-  /** The file is indexed again by a worker that has more memory than this. */
+  /** The memory limit that indexing exceeded. A worker with more memory indexes the file again. */
   exceededBytes: z.int().optional(),
   /** Present if the result is provisional: the failures so far, and when to try again. */
   retry: z.object({ count: z.int(), atMs: z.int() }).optional(),
@@ -189,7 +193,7 @@ export class BuildFolder extends FolderReader {
   }
 
   /**
-   * Returns whether the folder's upload was claimed before its tenant was deleted. A corrupt record
+   * Returns whether the folder's upload began before its tenant was deleted. A corrupt record
    * counts as deleted, so that it cannot outlive the tenant.
    */
   async isDeleted(tenantDeletedMs: number): Promise<boolean> {

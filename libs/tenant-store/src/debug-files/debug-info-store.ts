@@ -37,6 +37,7 @@ const MAX_QUICK_ATTEMPTS = 3;
 const CLEANUP_TIMEOUT_MS = 5_000;
 const CONCURRENT_READS = 32;
 
+/** The answer to a client that offers a file. Only `granted` asks it to upload the file. */
 export type Claim = "granted" | "in_progress" | "exists";
 
 export interface DebugInfoStoreDeps {
@@ -68,8 +69,9 @@ export class DebugInfoStore {
 
   /**
    * Decides whether the caller should upload a file. If so, records a pending upload, so that other
-   * callers get the response `in_progress`. Even if a file is stored for the build ID, a different
-   * one is accepted, because it may describe more functions or source lines.
+   * callers get the response `in_progress`. A pending upload is stale, and may be taken over, after
+   * `staleMs`. Even if a file is stored for the build ID, a different one is accepted, because it
+   * may describe more functions or source lines.
    *
    * @throws {ResourceExhaustedError} if the file is needed, but the tenant's quota is used up.
    * @throws {FailedPreconditionError} if the tenant is deleted up to a time in the future.
@@ -111,7 +113,7 @@ export class DebugInfoStore {
   }
 
   /**
-   * Stores and validates the file of a claimed build ID.
+   * Stores and validates the file, after {@link claim} has granted the upload.
    *
    * @throws {FailedPreconditionError} if no upload is pending.
    * @throws {InvalidArgumentError} if the body is not the ELF file with this build ID.

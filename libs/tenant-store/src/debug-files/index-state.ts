@@ -1,4 +1,7 @@
-/** Tells queries about a tenant's debug information, without writing to the bucket. */
+/**
+ * Tells queries about a tenant's uploaded debug files and their indexes (of addresses to names),
+ * without writing to the bucket.
+ */
 import type { RangeSource } from "@hearth/elf";
 import {
   debugInfoPrefix,

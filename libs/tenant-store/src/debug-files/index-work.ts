@@ -31,9 +31,9 @@ import { decline, isBetter } from "./replacement.ts";
 import { listFolders } from "./sweep.ts";
 
 export interface IndexRequest extends BuildLocation {
-  /** Remove this object once the file has been dealt with. */
+  /** The request's object in the bucket. Remove it once the file has been dealt with. */
   readonly key?: string;
-  /** The time before which a file with a provisional result is left alone. */
+  /** If the last attempt to index the file is to be retried, the earliest time for that. */
   readonly notBeforeMs?: number;
 }
 
@@ -41,13 +41,17 @@ export type IndexOutcome = Omit<IndexRecord, "uploadId" | "index"> & { readonly 
 
 export interface IndexerRules {
   readonly nowMs: number;
-  /** A claim of this age belongs to a worker that has died. */
+  /** A lease of this age belongs to a worker that has died. */
   readonly staleMs: number;
   readonly memoryBytes: number;
 }
 
+/** The name prefix of the lease objects. */
 const ATTEMPT = "indexing-";
-/** Name prefixes of empty objects that repeat fields of the `IndexRecord` for listings. */
+/**
+ * Name prefixes of empty objects that let a listing show three fields of the `IndexRecord`:
+ * `missingSupplement`, `exceededBytes` and `retry.atMs`. The value follows the prefix.
+ */
 const WAITS_FOR = "waits-for-";
 const EXCEEDED = "exceeded-";
 const RETRY_AT = "retry-at-";
@@ -98,7 +102,7 @@ export async function findUnindexed(
 interface Work {
   readonly content: Content;
   readonly earlier?: IndexRecord | undefined;
-  /** Set if the upload is a further file for the binary, which may replace the stored one. */
+  /** Set if the upload is another file for the same binary, which may replace the stored one. */
   readonly candidate?: UploadRecord;
   readonly isLast: boolean;
 }

@@ -1,8 +1,9 @@
 /*
- * The bucket is the only record of how much a tenant stores. An upload therefore measures the
- * tenant's folder twice: before it starts, so that it can stop early, and after it has written its
- * parts. Of two uploads in different processes, at least one sees the other's parts in its second
- * measurement, so they cannot both slip under the quota.
+ * The bucket is the only record of how much debug information a tenant stores. An upload therefore
+ * measures the tenant's folder twice: before it starts, so that it can stop early, and after it has
+ * written its parts (the objects with the bytes of the file). Of two uploads in different
+ * processes, at least one sees the other's parts in its second measurement, so they cannot both
+ * slip under the quota.
  */
 import { ResourceExhaustedError } from "@hearth/errors";
 import { debugInfoPrefix, parseDebugInfoKey, type ObjectStore } from "@hearth/object-store";
@@ -14,7 +15,10 @@ export interface QuotaScope {
   readonly tenant: string;
   /** The tenant's quota, or 0 for no limit. */
   readonly quotaBytes: number;
-  /** Objects from before this time only wait for their removal, and do not count. */
+  /**
+   * The tenant was deleted at this time. Older objects only wait for their removal, and do not
+   * count.
+   */
   readonly tenantDeletedMs: number;
 }
 

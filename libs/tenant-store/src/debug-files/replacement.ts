@@ -1,8 +1,9 @@
 /*
  * Agents upload the binaries that they see, which are often stripped of symbols, and a build
  * pipeline may send the debug file later. Neither an offer (the name and hash sent before an
- * upload) nor section names prove what a file contains. So a further file is only a candidate, and
- * the stored one stays until the candidate's index has turned out to have more functions or lines.
+ * upload) nor ELF section names prove what a file contains. So a further file is only a candidate,
+ * and the stored one stays until the candidate's index has turned out to have more functions or
+ * lines.
  */
 import { hash } from "node:crypto";
 import { readBuildIds, readElf } from "@hearth/elf";
@@ -16,7 +17,10 @@ type Result = Pick<IndexRecord, "coverage" | "missingSupplement" | "exceededByte
 const DECLINED = "declined-";
 const MAX_DECLINED = 16;
 const MAX_CANDIDATES = 4;
-/** Two valid files for one binary may disagree about a few of its functions or lines. */
+/**
+ * Two valid files for one binary may disagree about a few of its functions or lines, so a candidate
+ * needs only this fraction of each count.
+ */
 const TOLERANCE = 0.9;
 
 /** Returns why an offered file is not needed now, or undefined if it may be better. */
@@ -48,7 +52,8 @@ export async function mayReplace(
 
 /**
  * Returns whether a candidate's index has more functions or more lines than the stored one, without
- * losing much of the other. We don't compare bytes of code, since one symbol can claim them all.
+ * losing much of the other. We don't compare bytes of code, since a single symbol can span all of
+ * them.
  */
 export function isBetter(candidate: Result, stored: Result): boolean {
   const [after, before] = [candidate.coverage, stored.coverage ?? { functionCount: 0, lineCount: 0 }];

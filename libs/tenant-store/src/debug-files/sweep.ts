@@ -55,8 +55,9 @@ export async function tenantsWithDebugInfo(bucket: ObjectStore, signal: AbortSig
 }
 
 /**
- * Removes a tenant's deleted, expired and abandoned debug information, and yields each removal.
- * Decisions are based on one listing, so a file that is kept normally needs no further request.
+ * Removes a tenant's deleted, expired and abandoned debug information (uploaded ELF files, one
+ * folder per build ID), and yields each removal. Decisions are based on one listing, so a file that
+ * is kept normally needs no further request.
  */
 export async function* sweepTenant(
   bucket: ObjectStore,
@@ -97,7 +98,8 @@ async function planRemoval(
   }
   if (Math.max(finishedMs, timeOf(USED) ?? 0) < rules.usedBeforeMs) return { reason: "expired", entries };
   const uploads = new Set(entries.flatMap((entry) => uploadOf(entry) ?? []));
-  // A deletion that races with the end of an upload can leave a record without parts.
+  // A deletion that races with the end of an upload can leave the `FINISHED` record without the
+  // parts that hold the file's bytes.
   if (uploads.size === 0) return { reason: "abandoned", entries: old };
   const winner = uploads.size > 1 ? await finishedUpload(folder) : undefined;
   const hasLost = (entry: FolderEntry): boolean =>

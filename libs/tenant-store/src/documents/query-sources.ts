@@ -56,7 +56,8 @@ export async function removeOutdatedQueries(
     if (entry.type !== "object" || !entry.key.endsWith(`.${SOURCES_NAME}`)) continue;
     const sources = await readSources(bucket, entry.key, signal);
     if (!sources?.tenants.flatMap(deletionsOf).some((deletion) => isOutdatedBy(sources, deletion))) continue;
-    // The sources come last in key order, so the next sweep finds a query that was half removed.
+    // The `.sources` object is listed and deleted last, so the next call finds a query that was
+    // only half removed.
     for await (const part of bucket.list(entry.key.slice(0, -SOURCES_NAME.length), {}, signal))
       if (part.type === "object") await bucket.delete(part.key, signal);
   }

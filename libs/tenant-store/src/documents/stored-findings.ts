@@ -1,8 +1,8 @@
 /*
  * The results of a tenant's checks for regressions. They are derived from profiles, so each entry
- * says which profiles it may stem from. Readers hide the entries that a later deletion touches, and
- * the metastore's leader removes them from the bucket. The results themselves are opaque here, so
- * that only the analysis thread has to parse them.
+ * says which profiles it may stem from. `StoredFindings.read` hides the entries whose profiles a
+ * user may have deleted since, and the metastore's leader removes them from the bucket. The results
+ * themselves are opaque here, so that only the worker thread that analyzes them has to parse them.
  */
 import { type DeletionInForce, mayCover } from "@hearth/block/deletions";
 import {
@@ -45,6 +45,7 @@ const entrySchema = z.object({
   ownCode: z.string(),
   /** Identifies the debug information that named the native frames, if there were any. */
   symbols: z.string().optional(),
+  /** The result itself. */
   json: z.string(),
 });
 

@@ -39,6 +39,7 @@ export const TENANT_DATA = {
     deletedWith: "profiles",
     prefixes: [ASYNC_QUERIES_PREFIX],
   },
+  /** The log of accepted and rejected pushes. */
   arrivals: { title: "arrivals", deletedWith: "profiles" },
   findings: {
     title: "findings about releases and other changes",
@@ -51,6 +52,7 @@ export const TENANT_DATA = {
     deletedWith: "tenant",
     prefixes: [`${TENANTS_PREFIX}*/acceptances/`],
   },
+  /** A monitor is the part of the findings service that looks for regressions in the background. */
   checkClaims: {
     title: "the note of which monitor checks the tenant",
     deletedWith: "tenant",
@@ -81,6 +83,7 @@ export const TENANT_DATA = {
     deletedWith: "nothing",
     prefixes: [METASTORE_RETENTION_KEY],
   },
+  /** A (dead) letter holds the metadata of a segment that its writer could not register. */
   rejectedLetters: {
     title: "segments that the metastore rejected, which no query can read, until you remove them",
     deletedWith: "nothing",

@@ -54,7 +54,10 @@ export class TenantDeletions {
     return Number((await this.#deps.fetch({ tenants: [...tenants] }, signal)).lastNumber);
   }
 
-  /** Yields the deletions of `tenants` whose number exceeds `number`, oldest first. */
+  /**
+   * Yields the deletions of `tenants` (of all, if it is empty) whose number exceeds `number`,
+   * oldest first.
+   */
   async *after(
     number: number,
     tenants: readonly string[],

@@ -10,8 +10,9 @@ interface TenantObject {
 }
 
 /**
- * Returns whether an object below `tenants/` holds data from before the tenant was deleted. Readers
- * apply the same rules, so the metastore's cleanup removes exactly what they hide.
+ * Returns whether an object below `tenants/` holds data from before the tenant was deleted. The
+ * code that reads these objects hides them by the same rules, so the metastore's cleanup removes
+ * exactly what is hidden. `tenantDeletedMs` is 0 if the tenant was never deleted.
  */
 export async function isDeletedObject(
   bucket: ObjectStore,

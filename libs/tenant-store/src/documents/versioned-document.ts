@@ -101,7 +101,7 @@ export class VersionedDocument<Entry> {
    * @throws {UnavailableError} if there are too many concurrent changes. The update may or may not
    *   have been stored.
    * @throws {ResourceExhaustedError} if the document would exceed `maxBytes`.
-   * @throws {FailedPreconditionError} if the tenant is deleted up to a time in the future.
+   * @throws {FailedPreconditionError} if the tenant's last deletion is dated in the future.
    */
   async update(
     tenant: string,

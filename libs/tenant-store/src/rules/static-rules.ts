@@ -6,7 +6,10 @@ import { parseRule, type RecordingRule } from "./recording-rule.ts";
 
 const ID_LENGTH = 10;
 
-/** A static rule has the fields of `settings.v1.RecordingRule`, spelled as in the proto file. */
+/**
+ * A static rule is a recording rule from the configuration, not from the API. It has the fields of
+ * `settings.v1.RecordingRule`, spelled as in the proto file.
+ */
 const staticRule = z.strictObject({
   id: z.string().max(100).optional(),
   metric_name: z.string(),
@@ -17,6 +20,7 @@ const staticRule = z.strictObject({
     .strictObject({
       function_name: z.strictObject({
         function_name: z.string(),
+        // The only value of the enum `MetricType`, by number or by name.
         metric_type: z.literal([0, "TOTAL"]).optional(),
       }),
     })
@@ -63,6 +67,7 @@ export function parseStaticRule(given: StaticRule): RecordingRule {
     stacktraceFilter: functionName === undefined ? undefined : { functionName: { functionName } },
   };
   const digest = hash("sha256", JSON.stringify(content), "buffer").subarray(0, ID_LENGTH);
+  // One letter from a to z for each byte.
   const id = String.fromCodePoint(...digest.map((byte) => 97 + (byte % 26)));
   // Unlike the API, the configuration may use any characters in an ID.
   return { ...parseRule({ ...content, id, generation: 0n }), id: given.id || id, provisioned: true };

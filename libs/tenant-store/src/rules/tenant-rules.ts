@@ -90,7 +90,7 @@ export class RuleWatch {
 
   /**
    * Returns the tenants whose stored rules have changed since the last successful call. The first
-   * call returns all tenants that have stored rules, or samples that are left from earlier rules.
+   * call returns all tenants that have stored rules, or metric samples left from earlier rules.
    */
   async changedTenants(signal: AbortSignal): Promise<string[]> {
     const bucket = await this.#deps.openObjectStore();
@@ -120,7 +120,8 @@ async function listVersions(bucket: ObjectStore, signal: AbortSignal): Promise<M
   for await (const entry of bucket.list(TENANTS_PREFIX, {}, signal)) {
     if (entry.type !== "object") continue;
     const { tenant = "", folder } = parseTenantObjectKey(entry.key) ?? {};
-    // The newest version is listed last. Deleting a tenant resets the numbers, hence the time.
+    // The key contains a version number, and the newest version is listed last. Deleting a tenant
+    // resets the numbers, so we add the modification time to tell equal keys apart.
     if (folder === "recording-rules") versions.set(tenant, `${entry.key} ${entry.modifiedUnixMs}`);
     else if (folder === "rule-samples" && !versions.has(tenant)) versions.set(tenant, "");
   }

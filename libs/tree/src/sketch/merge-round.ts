@@ -32,7 +32,10 @@ export type RoundResult = { readonly candidates: Candidates } | { readonly trees
 
 /** Totals are compared as doubles. Those that are this close count as a tie. */
 const TOLERANCE = 2 ** -40;
-/** A round examines a slice of a node's children, by hash. The narrowest has a single hash. */
+/**
+ * A round examines only the children of a node whose hashes lie in a slice of the hash range. A
+ * slice's width is its share of that range, and the narrowest has a single hash.
+ */
 const MIN_WIDTH = 2 ** -32;
 
 /**
@@ -171,8 +174,8 @@ function examine(
     isExact &&= share >= 1 && maxError[node] === 0;
     wasTooWide ||= wasCandidate && !isClear;
   }
-  // If a candidate may still have a heavy omitted child, the backends had to fold too much of this
-  // slice of its children. The next round then tries a narrower slice.
+  // If a candidate may still have a heavy omitted child, the backends had to leave out too much of
+  // this slice of its children. The next round then tries a narrower slice.
   const width = wasTooWide ? Math.max(MIN_WIDTH, before.width / 4) : Math.min(1, 2 * before.width);
   return { isCandidate, examinedShares: Float64Array.from(examinedShares), width, isExact };
 }

@@ -16,8 +16,12 @@ export interface SketchInput extends TreeNodes {
   readonly self: ExactColumn;
 }
 
+/**
+ * A query asks each backend for a sketch, and repeats that in further rounds until the top of the
+ * tree is exact. `sketch.ts` explains rounds and candidates.
+ */
 export interface SketchOptions {
-  /** The number of nodes in the result, or 0 to keep all nodes. */
+  /** The number of nodes in the query's final result, or 0 to keep all nodes. */
   readonly maxNodes: number;
   /** The number of nodes to report, besides candidates and ties. A smaller tree stays whole. */
   readonly reportNodes: number;
@@ -192,8 +196,8 @@ export class SketchBuilder {
    * Picks the candidates, and the `count` others that may be the heaviest.
    *
    * @param options.maxExtra - how many more may be picked for {@link PARENT_MARGIN}.
-   * @param options.keepsTies - also picks all that would be in the result if there were no other
-   *   sketch.
+   * @param options.keepsTies - also picks every node that would be in the query's result if this
+   *   were the only sketch.
    */
   #heaviest({ count, maxExtra, keepsTies }: { count: number; maxExtra: number; keepsTies: boolean }): Sketch {
     const measures = this.#sum.measure();

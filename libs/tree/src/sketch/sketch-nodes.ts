@@ -31,7 +31,9 @@ export class SketchNodes {
     return (name) => (own[name] ||= this.names.intern(bytes, offsets[name]!, offsets[name + 1]!));
   }
 
-  /** Adds nodes without values, and returns their numbers. A folded node gets its parent's. */
+  /**
+   * Adds nodes without values, and returns their numbers. A placeholder gets its parent's number.
+   */
   addNodes({ names, parent, name }: TreeNodes): Uint32Array {
     const nameOf = this.namesFrom(names);
     const own = new Uint32Array(parent.length);
@@ -93,7 +95,7 @@ export class SketchNodes {
   /**
    * Returns a sketch with some of the nodes, in the same order, followed by the folded nodes.
    *
-   * @param isKept - has a 1 for the root, and for the parent of every node that has one.
+   * @param isKept - 1 for each node to keep. The root and each kept node's parent must be kept.
    */
   pick(isKept: Uint8Array, { totals, upper }: Measures): Sketch {
     const { parent, frame, count } = this.nodes;
@@ -125,7 +127,7 @@ export class SketchNodes {
 
 export interface Measures {
   readonly totals: ExactColumn;
-  /** Neither of these is larger for a node than for its parent. */
+  /** The bounds on each node's real total. Neither is larger for a node than for its parent. */
   readonly lower: Float64Array;
   readonly upper: Float64Array;
 }

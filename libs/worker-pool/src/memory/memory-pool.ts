@@ -4,8 +4,8 @@
  *     limit = margin + base + reserved + cache + free
  *
  * The base is measured. It is all that the process uses apart from its running tasks and the query
- * cache: code, idle threads, the index, buffers and garbage. Tasks reserve what is free, and what
- * the cache has.
+ * cache: code, idle threads, the metastore's index, buffers and garbage. The margin is kept back
+ * for wrong predictions. Tasks reserve free memory, and the cache shrinks to make room for them.
  *
  * Tasks wait in one queue per work class, such as ingest or compaction. A class may have a share,
  * which is memory that is guaranteed to it. Its headroom is its unused share plus all that is
@@ -273,7 +273,10 @@ export class MemoryPool {
   }
 }
 
-/** The kinds of tasks that reserve memory. They label the metrics, and appear in errors. */
+/**
+ * The kinds of tasks that reserve memory. They label the metrics, and appear in errors. "indexing"
+ * builds the symbol index of an uploaded debug file.
+ */
 export type TaskKind = "upload" | "segment" | "read" | "merge" | "compaction" | "indexing";
 
 /** How much memory a task is going to take, beyond what its thread has when it is idle. */
@@ -291,7 +294,7 @@ export interface MemoryNeed {
  */
 export const SMALL_TASK_BYTES = 8 * 2 ** 20;
 
-/** The shares of the memory limit at which the process acts. See docs/internals/memory.md. */
+/** The fractions of the memory limit at which the process acts. See docs/internals/memory.md. */
 export const THRESHOLDS = {
   /** From here on, all threads collect their garbage. */
   collect: 0.78,

@@ -11,7 +11,11 @@ import {
   threadBytes,
 } from "./process-memory.ts";
 
-/** The figures that a thread shares with the main thread. They are stored in KiB. */
+/**
+ * Where each figure lies in the array that a thread shares with the main thread. They are stored in
+ * KiB. `size` is the thread's memory, and `used` its heap and buffers without the `cache`. `lowest`
+ * is the minimum of `used`, and `peak` the largest growth above that.
+ */
 const WORDS = { size: 0, used: 1, lowest: 2, peak: 3, cache: 4, reserved: 5 } as const;
 const LIMIT_KEY = "hearth.memory-limit";
 
@@ -38,7 +42,7 @@ export interface ThreadMemory {
  * measurements, because a busy thread cannot watch itself.
  *
  * Growth counts from the lowest measurement since the thread was idle. For example, a task starts
- * at 30 MiB, of which 10 are garbage. The measurements 20, 70 and 45 then give a peak of 50.
+ * at 30 MiB, of which 10 are garbage. The measurements 20, 70 and 45 then give a peak of 70 - 20.
  */
 export class MemoryMeter {
   readonly words: Int32Array;

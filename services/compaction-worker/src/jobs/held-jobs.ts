@@ -48,7 +48,10 @@ interface HeldJob {
 
 type Stage =
   | { readonly type: "running" }
-  /** The job has been asked to stop, but is still running. */
+  /**
+   * The job has been asked to stop, but is still running. Afterward, we either report it so that
+   * the metastore can reassign it ("return"), or report nothing ("forget").
+   */
   | { readonly type: "stopping"; readonly whenStopped: "return" | "forget" }
   /**
    * The job has ended and is waiting to be reported. `sizeBytes` is the encoded size of its report.

@@ -130,7 +130,10 @@ export function failure(
   return { case: "failed", value };
 }
 
-/** Returns the outcome of a job with faulty blocks. Mere read errors count as transient. */
+/**
+ * Returns the outcome of a job with faulty blocks. It is transient unless a block is missing or
+ * corrupt.
+ */
 export function failureOfBlocks(faults: readonly SourceFault[]): JobOutcome {
   const reason = faults.map((fault) => fault.reason).join("; ");
   const bad = faults.filter(({ kind }) => kind !== "unreadable");

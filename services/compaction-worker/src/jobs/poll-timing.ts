@@ -1,4 +1,7 @@
-/** Decides when to poll. All functions are pure, and all times come from one monotonic clock. */
+/**
+ * Decides when the worker polls the metastore, which hands out jobs, takes their outcomes and
+ * renews their leases. All functions are pure, and all times come from one monotonic clock.
+ */
 import { backoffMs } from "@hearth/runtime";
 import { FailureClass } from "@hearth/proto/hearth/metastore/v1";
 import type { JobOutcome } from "./job.ts";
@@ -105,7 +108,7 @@ export const noBackoff: WorkerBackoff = { untilMs: 0, failureCount: 0 };
 export function stepBackoff(backoff: WorkerBackoff, outcome: JobOutcome, nowMs: number): WorkerBackoff {
   if (outcome.case === "compacted" || outcome.case === "deleted") return noBackoff;
   if (outcome.case !== "failed" || outcome.value.failureClass !== FailureClass.TRANSIENT) return backoff;
-  // Single unreadable objects say nothing about the next job.
+  // `faults` lists missing or corrupt source blocks, which say nothing about the next job.
   if (outcome.value.faults.length > 0) return backoff;
   // A job that fails during the pause has hit the same outage that started the pause, so we don't
   // count it as another failure.

@@ -48,8 +48,10 @@ export interface MergeTask extends ReadingTask {
   readonly deletions: MergeDeletions;
   /** The kind of the output block. An ordinary merge or a rewrite has none. */
   readonly targetKind?: BlockKind | undefined;
+  /** Set if the job builds a rollup (a downsampled copy) of this period instead of merging. */
   readonly period?: RollupPeriod | undefined;
   readonly maxFormatVersion: number;
+  /** The job's fencing token. */
   readonly token: number;
   /** The folder for output blocks that do not fit in memory. It is created on first use. */
   readonly folder: string;

@@ -104,6 +104,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
  * multiple of their stored size: 1 MiB of segments fills about 10 + 12 = 22 MiB.
  */
 const BUFFERS = { minBytes: 10 * 2 ** 20, perSegmentByte: 12, perBlockByte: 40 };
+/** The memory that a merge needs for each distinct series. */
 const SERIES_BYTES = 2_400;
 
 /** Returns the tenant of a job, or an empty string for segments that several tenants share. */

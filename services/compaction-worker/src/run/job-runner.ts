@@ -42,7 +42,7 @@ export class JobRunner {
 
   /**
    * Runs a job and returns its outcome. The promise never rejects. If `signal` is aborted, the job
-   * stops shortly afterwards with the outcome `returned`.
+   * stops shortly afterwards with the outcome `returned`, which hands it back to the metastore.
    */
   async run(job: Job, signal: AbortSignal): Promise<JobOutcome> {
     try {

@@ -25,13 +25,16 @@ export interface CheckScope {
 }
 
 export interface CheckContext extends CheckScope {
+  /** The name or path prefixes with which the tenant has marked functions as its own code. */
   readonly prefixes: readonly string[];
-  /** The number of the last deletion from before the call read anything. */
+  /** The sequence number of the latest request to delete profiles, as of the start of the call. */
   readonly lastDeletion: number;
 }
 
 export interface CheckResult extends FindingEntry {
-  /** Whether the result is complete, and about the latest time that has been checked. */
+  /**
+   * Whether the result may be stored: it is complete, and not `isRetrospective` (see `DueCheck`).
+   */
   readonly isStorable: boolean;
   /** Equal checks have the same key. */
   readonly checkKey: string;
@@ -62,9 +65,9 @@ const RETRY_AFTER_MS = 10 * 60_000;
 const INCOMPLETE_LIFETIME = { minBackoffMs: 60_000, maxBackoffMs: 30 * 60_000 };
 
 /**
- * Runs checks for regressions, and shares the equal ones between calls. A check goes on if its
- * caller stops waiting. Recent results stay in memory, which is the only place for those of a
- * narrow selector or of several tenants.
+ * Runs checks for regressions. Calls that need the same check share one run, which goes on if they
+ * stop waiting. Recent results stay in memory. Those for a narrow selector or for several tenants
+ * are kept only there, and never in the bucket.
  */
 export class CheckRunner implements AsyncDisposable {
   readonly #deps: CheckRunnerDeps;
@@ -180,7 +183,7 @@ export class CheckRunner implements AsyncDisposable {
   }
 }
 
-/** Tells results apart that were computed with different settings for own code. */
+/** Hashes the prefixes that mark own code, to tell apart results computed with other prefixes. */
 export function ownCodeHash(prefixes: readonly string[]): string {
   return prefixes.length === 0 ? "" : hashOf(prefixes.toSorted());
 }

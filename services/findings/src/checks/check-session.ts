@@ -27,7 +27,10 @@ import {
 import type { LastDetection } from "./detection-schedule.ts";
 import { findOutdatedSymbols } from "./used-symbols.ts";
 
-/** A check can make another due: a scan finds a change, which is measured, and may later end. */
+/**
+ * A check can make another due: one finds a change, the next measures it, and a third tests whether
+ * it has ended.
+ */
 const MAX_ROUNDS = 6;
 
 export interface CheckBudget {
@@ -58,11 +61,18 @@ interface LoadedResults {
   /** Undefined unless the call is about whole services of one tenant, and the bucket was read. */
   readonly stored: readonly FindingEntry[] | undefined;
   readonly recent: readonly CheckResult[];
-  /** A call about several tenants has none, because it merges their services. */
+  /**
+   * The releases whose cost a user has accepted. A call about several tenants has none, because it
+   * merges their services.
+   */
   readonly acceptances: readonly Acceptance[];
 }
 
-/** Holds the results that one call knows, and adds to them by running the checks that are due. */
+/**
+ * Holds the results that one call knows, and adds to them by running the checks that are due. A
+ * check reads samples, for example to compare a release with the one before. A detection reads only
+ * a service's totals, to find out which checks are due.
+ */
 export class CheckSession {
   completedCount = 0;
   readonly #findings: Findings;
@@ -72,8 +82,9 @@ export class CheckSession {
   readonly #known = new Map<string, FindingEntry | CheckResult>();
   readonly #newDetections: FindingEntry[] = [];
   readonly #tried = new Set<string>();
-  /** The entries whose symbols have not been looked at yet, and those that were out of date. */
+  /** The entries whose debug files have not yet been compared with those in the bucket. */
   readonly #unverified: Set<FindingEntry>;
+  /** The entries whose debug files have changed since their check ran. */
   readonly #outdated = new Set<FindingEntry>();
 
   /**
@@ -122,7 +133,8 @@ export class CheckSession {
     this.#ownCode = ownCodeHash(loaded.context.prefixes);
     const recent = loaded.recent.filter(({ expiresMs }) => findings.clock.nowMs() < expiresMs);
     for (const entry of [...(loaded.stored ?? []), ...recent]) {
-      // A regression outlives a change of the own-code prefixes, so that it can be checked again.
+      // Results depend on the prefixes that mark the application's own code. If those have changed,
+      // we keep only the regressions, so that they can be checked again.
       if (entry.ownCode !== this.#ownCode && !entry.isRegression) continue;
       const key = entryKey(entry);
       if (entry.createdMs >= (this.#known.get(key)?.createdMs ?? 0)) this.#known.set(key, entry);
@@ -130,6 +142,7 @@ export class CheckSession {
     this.#unverified = new Set([...this.#known.values()].filter(({ symbols }) => symbols !== undefined));
   }
 
+  /** Whether the stored findings were read, so that {@link save} can update them. */
   get isStored(): boolean {
     return this.#loaded.stored !== undefined;
   }
@@ -280,7 +293,10 @@ export class CheckSession {
   }
 }
 
-/** A detection's entry has no profile type, because it may cover several. */
+/**
+ * A detection's entry has no profile type, because it may cover several. Stored records call a
+ * detection a "review".
+ */
 function detectionKeyOf({
   serviceName,
   profileTypeId,

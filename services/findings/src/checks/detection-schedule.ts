@@ -1,17 +1,18 @@
 /*
  * Change detection reads six hours of a service's totals, to find the regression checks that are
- * due. That is too costly to do for all services every few minutes. A refresh therefore reads only
- * the versions of the latest profiles, and examines a service if these have changed, if a recent
- * release must be compared again, or if its regular interval has passed. Each service's last
- * detection is stored with the findings, so that all processes follow one schedule. Whatever
- * invalidates a service's checks, such as a deletion, removes that record too.
+ * due. That is too costly to do for all services every few minutes. Each periodic refresh of the
+ * findings therefore reads only the version labels of the latest profiles, and examines a service
+ * if these have changed, if a recent release must be compared again, or if its regular interval has
+ * passed. Each service's last detection is stored with the findings, so that all processes follow
+ * one schedule. Whatever invalidates a service's checks, such as a deletion, removes that record
+ * too.
  */
 import { crc32 } from "node:zlib";
 import type { ChangesQuery } from "@hearth/findings/service-contract";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 export interface LastDetection {
-  /** The end of the time range that was examined. Stored records have it under this name. */
+  /** The end of the time range that was examined. The name is part of the stored format. */
   readonly reviewedMs: number;
   /**
    * A hash of the versions that were running. If the service had no recent profiles, this is the
@@ -35,7 +36,7 @@ export interface ScheduledService {
 
 /** A version that has sent no profiles for this long counts as stopped. */
 export const RUNNING_MS = 5 * MINUTE_MS;
-/** Most services send several profiles within this time, and it is far cheaper to read. */
+/** Most services send several profiles in this time, which is cheaper to read than `RUNNING_MS`. */
 const NEWEST_MS = MINUTE_MS;
 /**
  * A release is examined when it reaches these ages, at which its comparison is repeated. They allow

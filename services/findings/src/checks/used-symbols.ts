@@ -1,13 +1,14 @@
 /*
- * The names of native frames change when debug information is uploaded, replaced or deleted. A
- * result therefore lists the indexes of debug files that it was computed with, and is computed
- * again once one has changed. The entries are `tenant/build ID=index ID`, separated by spaces.
+ * The names of native frames change when debug information is uploaded, replaced or deleted. The
+ * result of a check for regressions therefore lists the debug files' indexes (their tables from
+ * address to name) that it used, and is computed again once one has changed. This description has
+ * entries of the form `tenant/build ID=index ID`, separated by spaces.
  */
 import type { BucketReader } from "@hearth/object-store";
 import { mapAhead } from "@hearth/runtime";
 import { listBuildIds, readIndexState } from "@hearth/tenant-store/debug-files";
 
-/** Further binaries of a result can change unnoticed. */
+/** A description lists at most this many binaries. Changes to any others go unnoticed. */
 const MAX_BINARIES = 32;
 const CONCURRENT_READS = 16;
 

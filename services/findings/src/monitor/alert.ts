@@ -41,7 +41,8 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
       service_name: serviceName,
       profile_type: profileTypeId,
       version: release?.version,
-      // As a label, it lets Alertmanager group one upgrade in many services.
+      // As a label, the library lets Alertmanager group the alerts that its upgrade causes in many
+      // services.
       library: cause?.library?.name,
     }),
     annotations: withoutEmpty({
@@ -75,7 +76,7 @@ function ruleFor({ profileTypeId, finding }: ServiceFinding, { includeWaiting }:
   return { name: GOROUTINE_LEAK, needsRelease: !isInHeap };
 }
 
-/** Every link of this cluster starts with this URL. */
+/** Returns the URL of the UI's Compare view, with which the link of each of our alerts starts. */
 export function comparePage({ externalUrl }: Settings): string {
   return urlBelow(externalUrl, "compare?").href;
 }

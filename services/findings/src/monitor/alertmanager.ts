@@ -1,6 +1,6 @@
 /*
- * Keeps one Alertmanager's alerts equal to the findings (slower releases and leaks). Every monitor
- * sends every alert, because Alertmanager merges alerts with equal labels.
+ * Keeps one Alertmanager's alerts equal to the findings (slower releases and leaks). Every process
+ * that monitors findings sends every alert, because Alertmanager merges alerts with equal labels.
  *
  * An alert is resolved when it is missing from a tenant's current findings. To notice that, we
  * remember what we sent. A new process asks the Alertmanager what earlier processes sent, so no
@@ -91,7 +91,10 @@ export class Alertmanager {
     return report;
   }
 
-  /** Learns which of this cluster's alerts are firing. Those of other clusters link elsewhere. */
+  /**
+   * Learns which alerts of this Hearth cluster are firing. We recognize them by their link to our
+   * UI, and by our extra labels.
+   */
   async #adopt(stop: AbortSignal): Promise<void> {
     const url = this.#apiUrl();
     url.searchParams.set("filter", `alertname=~"${ALERT_NAMES.join("|")}"`);
@@ -146,7 +149,8 @@ export class Alertmanager {
         const key = keyOf(alert);
         if (!found.finding?.acceptance)
           planned.set(key, { alert, endsMs: nowMs + this.#settings.lifetimeMs });
-        // The new summary lets the notification say who has accepted the finding.
+        // A user has accepted the finding as an expected cost. We resolve its alert with the new
+        // summary, so that the notification says who did.
         else if (this.#firing.has(key)) planned.set(key, { alert, endsMs: nowMs });
       }
     }

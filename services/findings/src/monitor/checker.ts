@@ -15,12 +15,18 @@ export interface CheckerDeps extends MonitorDeps {
   readonly onChecked: (tenant: string) => void;
 }
 
-/** Has the query frontends check each tenant for regressions, once per interval in the cluster. */
+/**
+ * Has the query frontends check each tenant for regressions, once per interval. Of the checkers in
+ * a cluster, only the one that holds a lease on the tenant, stored in the bucket, does so.
+ */
 export class Checker {
   readonly #intervalMs: number;
   readonly #deps: CheckerDeps;
   readonly #api: MonitorApi;
-  /** When each tenant's last refresh that left no work undone began, on the monotonic clock. */
+  /**
+   * For each tenant, the start of the last refresh (a call that runs its due checks) that left no
+   * work undone, on the monotonic clock.
+   */
   readonly #upToDateMs = new Map<string, number>();
   /** A tenant that is new to us has work to do if it has sent profiles since this time. */
   readonly #startMs: number;
@@ -73,7 +79,10 @@ export class Checker {
     return counts !== undefined && counts.pendingChecks > 0 && counts.completedChecks > 0;
   }
 
-  /** A tenant with nothing to check is not claimed, so an idle server leaves the bucket alone. */
+  /**
+   * Returns whether the tenant has new profiles and we hold its lease. Without new profiles we take
+   * no lease, so an idle server leaves the bucket alone.
+   */
   async #isOurs(tenant: string, signal: AbortSignal): Promise<boolean> {
     const idleMs = await this.#api.idleMs(tenant, signal);
     const isActive =
@@ -92,10 +101,11 @@ export class Checker {
     const lease = new Lease(bucket, prefix, listed);
     const nowMs = this.#deps.clock.nowMs();
     const isOurs = lease.holders.at(-1)?.key === this.#leaseKeys.get(tenant);
+    // We renew our own lease after half an interval, and take over that of another after a whole.
     const expiredMs = Math.max(deletedMs, nowMs - this.#intervalMs / (isOurs ? 2 : 1));
     // A lease from far in the future was written with a wrong clock.
     if (lease.isRenewedAfter(expiredMs) && !lease.isRenewedAfter(nowMs + this.#intervalMs)) return isOurs;
-    // Unlike a renewal, this fails if another monitor is taking over at the same moment.
+    // Unlike a renewal, this fails if another checker is taking over at the same moment.
     if (!(await lease.take(signal))) return false;
     this.#leaseKeys.set(tenant, lease.key);
     // The next claim retries any removal that fails.

@@ -19,8 +19,9 @@ const MAX_DELAY_MS = 2 * 60_000;
 /** A service without a recent release is examined for regressions in one of this many refreshes. */
 const REFRESHES_PER_DETECTION = 24;
 /**
- * A service with a regression is examined twice per `maxAgeMs`, and these detections must be at
- * most this far apart. Otherwise, `ListFindings` would take the service for gone.
+ * A service with a regression is examined twice per `maxAgeMs` (a field of `RefreshFindings`), and
+ * these examinations must be at most this far apart. Otherwise, `ListFindings` would assume that
+ * the service no longer runs.
  */
 const MAX_DETECTION_GAP_MS = 65 * 60_000;
 
@@ -84,7 +85,7 @@ export class MonitorApi {
     const groups = Map.groupBy(lasting, ({ serviceName, profileTypeId, release }) =>
       JSON.stringify([serviceName, profileTypeId, release?.version]),
     );
-    // The newest finding comes first, but an accepted one must not hide one that is open.
+    // The newest finding comes first, but one that a user has accepted must not hide an open one.
     return [...groups.values()].map(
       (group) => group.find(({ finding }) => !finding?.acceptance) ?? group[0]!,
     );

@@ -18,10 +18,15 @@ export interface MonitorServiceDeps extends SmallServiceDeps, TenantStoreDeps {
   readonly client: Pick<HttpClient, "send">;
 }
 
-/** An alert lasts for this many intervals, so that it survives a failed check or a restart. */
+/**
+ * An alert lasts for this many check intervals, so that it survives a failed check or a restart.
+ */
 const ALERT_INTERVALS = 3;
 
-/** Runs the checks and reports their findings in the background, unless the interval is 0. */
+/**
+ * Checks services for regressions in the background, and reports the findings as alerts and a
+ * metric. It does nothing if `changeCheckIntervalMs` is 0.
+ */
 export class MonitorService implements AsyncDisposable {
   readonly #settings: MonitorSettings;
   readonly #deps: MonitorServiceDeps;

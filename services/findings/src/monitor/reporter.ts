@@ -7,7 +7,7 @@ import { MonitorApi, type MonitorDeps } from "./monitor-api.ts";
 /** The current findings (slower releases and leaks) of some tenants. */
 export interface Report {
   readonly findings: ReadonlyMap<string, readonly ServiceFinding[]>;
-  /** All tenants that have profiles, if the report knows them. The others have no findings. */
+  /** All tenants that have profiles, if they were listed. Any other tenant has no findings. */
   readonly allTenants?: ReadonlySet<string>;
 }
 
@@ -34,8 +34,8 @@ const GRACE_MS = 60 * 60_000;
 const FIRST_DELAY = 0.2;
 
 /**
- * Reads the stored findings of all tenants once per interval, exports them as a metric, and hands
- * them on. Every monitor does this, whichever of them ran the checks.
+ * Reads the stored findings of all tenants once per interval, exports them as a metric, and passes
+ * them to `onReport`. Every process that monitors findings does this, whichever ran the checks.
  */
 export class Reporter {
   readonly #intervalMs: number;
@@ -124,8 +124,9 @@ export class Reporter {
   async #read(tenant: string, signal: AbortSignal): Promise<Omit<TenantFindings, "confirmedMs">> {
     const idleMs = await this.#api.idleMs(tenant, signal);
     if (idleMs > Math.max(GRACE_MS, 2 * this.#intervalMs)) return { findings: [], isFinal: false };
-    // Checks end one interval after the last profile. Once we have read their results, we need
-    // not ask the bucket again, unless there is a finding that somebody may accept or take back.
+    // Checks end one interval after a tenant's last profile. Once we have read their results, we
+    // need not ask the bucket again, unless there is a finding: a user may still accept it as an
+    // expected cost, or withdraw that acceptance.
     const last = this.#byTenant.get(tenant);
     if (last?.isFinal && idleMs > 2 * this.#intervalMs) return last;
     const findings = await this.#api.lastingFindings(tenant, signal);

@@ -7,7 +7,7 @@ import type { Findings } from "../checks/check-session.ts";
 
 const MAX_LENGTHS = { service_name: 2048, version: 2048, note: 500 };
 
-/** Records that what a release costs is intended, and who says so. */
+/** Records an acceptance: a user's statement that the higher cost of a release is intended. */
 export async function acceptRelease(
   { acceptances }: Findings,
   request: ReleaseKey & { readonly note: string },

@@ -4,12 +4,15 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { CheckSession, type Findings } from "../checks/check-session.ts";
 
-/** A query about this many services waits for all of their regression checks. */
+/**
+ * A query about at most this many services is "focused": it waits for their regression checks until
+ * the query times out. A larger "fleet" query waits only for `checkTimeMs`.
+ */
 const MAX_FOCUSED_SERVICES = 3;
 const FOCUSED_SCANS = { scanIntervalMs: 5 * MINUTE_MS };
 /**
- * These intervals are longer than those of the background refresh, so that it has usually done a
- * scan (a search for changes within one version) before a client would have to wait for it.
+ * A scan searches for changes within one version. These intervals are longer than those of the
+ * background refresh, so that the refresh has usually done a scan before a client needs it.
  */
 const FLEET_SCANS = { scanIntervalMs: 125 * MINUTE_MS, versionedScanIntervalMs: 275 * MINUTE_MS };
 

@@ -5,7 +5,10 @@ import type { Findings } from "../checks/check-session.ts";
 
 const MAX_TENANTS = 20;
 
-/** Lists the stored regressions of all queried tenants. */
+/**
+ * Lists the stored regressions of all queried tenants, each with its service's acceptances: the
+ * releases whose higher cost a user has accepted.
+ */
 export async function listFindings(
   { store, acceptances }: Findings,
   call: FindingsCall,

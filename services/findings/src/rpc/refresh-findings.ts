@@ -13,8 +13,8 @@ import { CheckSession, type Findings, type SessionTask } from "../checks/check-s
 import { dueServices, RUNNING_MS, withRunningVersions } from "../checks/detection-schedule.ts";
 
 /**
- * A version's samples are scanned for change points whenever its service is regularly examined, or
- * every four hours if it has a version label.
+ * The least time between two scans of a version's samples for change points. It is longer for a
+ * service with a version label, whose new code shows as a release anyway.
  */
 const SCAN_INTERVALS = { scanIntervalMs: 25 * 60_000, versionedScanIntervalMs: 210 * 60_000 };
 const MAX_PROFILE_TYPES = 20;
@@ -23,13 +23,18 @@ const MAX_PROFILE_TYPES = 20;
 interface Refresh {
   readonly profileTypeId: string;
   readonly query: ChangesQuery;
+  /** A service that was examined more recently than this may be skipped. 0 examines all. */
   readonly maxAgeMs: number;
+  /** The time budget for running checks. */
   readonly timeMs: number;
 }
 
 const NO_CHECKS: CheckCounts = { completedChecks: 0, pendingChecks: 0, failedChecks: 0 };
 
-/** Runs the checks that are due, and brings the tenant's stored regressions up to date. */
+/**
+ * Runs the checks (comparisons of samples) that are due, and brings the tenant's stored regressions
+ * up to date.
+ */
 export async function refreshFindings(
   findings: Findings,
   request: RefreshRequest,

@@ -25,7 +25,10 @@ export interface TenantStats {
  */
 const VACUUM_ROWS = 1_024;
 
-/** Only this many recently used partitions keep lookup tables for names. A day touches five. */
+/**
+ * Only this many recently used (active) partitions keep lookup tables for names. A period of 24
+ * hours overlaps five partitions.
+ */
 const ACTIVE_PARTITIONS = 8;
 
 const ALL_TIME: SearchRange = { startMs: -Infinity, endMs: Infinity };
@@ -51,6 +54,7 @@ export class BlockIndex {
   /**
    * Adds a block that has already been validated.
    *
+   * @param stampMs - the time of the registration, which updates its tenants' `lastIngestMs`.
    * @returns false if a block with the same ID is already registered, in which case the existing
    *   block is kept.
    */

@@ -85,6 +85,7 @@ export function translateRecord(
     writeDescriptor(readDescriptor(bytes), out);
     out.bytes(bytes.bytes(copyNumber()));
   }
+  // The optional last field, `deletionsApplied`.
   if (!bytes.isAtEnd) copyNumber();
 }
 
@@ -205,6 +206,7 @@ export function decodeDataset(
 
 /** Reads the counts from a dataset's numeric fields, without decoding its sections. */
 export function countsOf(bytes: ByteReader): DatasetCounts {
+  // Skip the two times, the offset and the size.
   for (let field = 0; field < 4; field++) bytes.integer();
   try {
     return decodeCounts(bytes);
@@ -215,6 +217,7 @@ export function countsOf(bytes: ByteReader): DatasetCounts {
 
 /** Reads the stored size from a dataset's numeric fields. */
 export function datasetSizeOf(bytes: ByteReader): number {
+  // Skip the two times and the offset.
   for (let field = 0; field < 3; field++) bytes.integer();
   return bytes.integer();
 }

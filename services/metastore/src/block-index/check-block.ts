@@ -37,7 +37,7 @@ const TENANT_PATTERN = /^[a-zA-Z0-9!\-_.*'()]{1,150}$/;
  *
  * We run this check before proposing a command, so that the writer gets an error. We run it again
  * when applying the command, because log entries are not trusted. Only the first check sees the
- * sections of a packed block, since the state machine doesn't depend on them.
+ * sections of packed metadata (see `checkPackedBlock`), since the state machine doesn't use them.
  */
 export function blockRejection(block: NewBlock): string | undefined {
   if (!isUlid(block.id)) return "the id is not a ulid";
@@ -130,7 +130,7 @@ function datasetRejection(dataset: NewBlock["datasets"][number], block: NewBlock
     return "the time range is not within that of the block";
   }
   if (!isRange(dataset, 0, block.sizeBytes)) return "the bytes are not within the block";
-  // If the payload is still encoded, the labels were checked when their template was parsed.
+  // If the payload (sections and counts) is still encoded, the decoder has checked the labels.
   if ("payload" in dataset) return namesProblem({ service: dataset.service, labelSets: [] });
   return payloadRejection(dataset) ?? namesProblem(dataset);
 }

@@ -60,7 +60,10 @@ function* byShard(runs: readonly Run[], rows: Uint32Array): Generator<ShardRows>
   }
 }
 
-/** A segment is in the list of each of its tenants, but must be found only once. */
+/**
+ * A segment (a block that several tenants share) is in the list of each of its tenants, but must be
+ * found only once.
+ */
 function joined(partition: Partition, lists: readonly Uint32Array[]): number[] {
   return [...new Set(lists.flatMap((list) => [...list]))].sort((a, b) => partition.compareRows(a, b));
 }

@@ -2,7 +2,10 @@ import type { BlockMeta } from "@hearth/block";
 import { type DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 import { RowList } from "./row-list.ts";
 
-/** A tenant's rows (one per block) in a partition. Totals omit rollups, which are only copies. */
+/**
+ * A tenant's rows (one per block) in a partition, which is six hours of the block index. The totals
+ * omit rollups, which are downsampled copies of other blocks.
+ */
 export interface TenantRows {
   readonly shards: Map<number, RowList>;
   blockCount: number;

@@ -47,7 +47,7 @@ export interface PartitionCapture {
 }
 
 const INITIAL_ROWS = 16;
-/** The measured memory of the objects of a partition, and of a row in the list by ID. */
+/** The measured memory of a partition's fixed objects, and of one row in the list `#byId`. */
 const BYTES = { partition: 3_500, listed: 6 } as const;
 
 /** Buffers that are only used within one call, so all partitions can share them. */
@@ -87,6 +87,7 @@ export class Partition {
 
   readonly #compareRows = (a: number, b: number): number => this.compareRows(a, b);
   readonly #tenants = new PartitionTenants(this.#digest, this.#compareRows);
+  /** A reusable buffer for the ID that was last looked up, such as by `rowOf`. */
   readonly #soughtId = new Uint32Array(ULID_WORDS);
   readonly #readOwnDescriptor: DescriptorReader = (bytes) => this.vocabulary.descriptor(bytes.integer());
   readonly #writeOwnDescriptor: DescriptorWriter = (descriptor, out) =>
@@ -135,6 +136,7 @@ export class Partition {
   /**
    * Adds a block that has already been validated.
    *
+   * @param stampMs - the time of the registration, which updates its tenants' `lastIngestMs`.
    * @returns false if a block with the same ID already exists.
    */
   add(block: NewBlock, stampMs: number): boolean {
@@ -344,6 +346,7 @@ export class Partition {
     return { rowCount: this.rowCount, isRemoved: this.#isRemoved };
   }
 
+  /** Appends a record whose descriptors are numbered by another partition or by a snapshot. */
   #appendForeign(id: Uint32Array, record: Uint8Array, readDescriptor: DescriptorReader): void {
     recordWriter.clear();
     translateRecord(record, readDescriptor, this.#writeOwnDescriptor, recordWriter);
@@ -376,7 +379,7 @@ export class Partition {
       const descriptor = bytes.integer();
       const end = bytes.integer() + bytes.offset;
       const times = this.datasetTimes(row, bytes);
-      bytes.integer();
+      bytes.integer(); // Skip the dataset's offset, which precedes its size.
       const rows = this.#tenants.rowsOf(this.vocabulary.descriptor(descriptor).tenant);
       if (head.kind.type !== "rollup") {
         this.#descriptors.add(descriptor, times);
@@ -402,6 +405,7 @@ export class Partition {
     const tenants = new Set<TenantRows>();
     this.forEachDataset(row, (descriptor, numbers) => {
       if (head.kind.type !== "rollup") this.#descriptors.remove(descriptor);
+      // Skip the dataset's times and offset, which precede its size.
       this.datasetTimes(row, numbers);
       numbers.integer();
       const rows = this.#tenants.rowsOf(this.vocabulary.descriptor(descriptor).tenant);

@@ -7,8 +7,9 @@ import { findRows } from "./found-rows.ts";
 /** Service and profile type names stay known for a day, so that a nightly job is not new again. */
 const RECENT_MS = 24 * 60 * 60_000;
 /**
- * A service can fill the index without new names, by combining its profile types in ever new ways.
- * From this multiple of the quota on, such a service is reported as `overgrown`.
+ * A service can fill the index without new names, because each new combination of its profile types
+ * is stored as another list. Once its tenant uses this multiple of the quota, a service whose lists
+ * take over twice as much as its names is reported as `overgrown`.
  */
 const OVERGROWN_FACTOR = 2;
 

@@ -34,13 +34,17 @@ export interface TombstonesCapture {
  */
 export class Tombstones {
   readonly watermarks = new Watermarks();
+  /** The tombstones whose objects are still present in the bucket. */
   readonly #present = new TombstoneRecords();
   /**
    * The few tombstones that are remembered although their objects have been removed, in the order
    * in which workers reported the removals.
    */
   readonly #removed = new Map<string, Tombstone>();
-  /** Tombstones of segments that are still registered for some tenants. {@link get} omits them. */
+  /**
+   * Tombstones of segments (new blocks, shared by tenants) that are still registered for some of
+   * their tenants. {@link get} omits them.
+   */
   readonly #partial = new Map<string, Tombstone>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();
@@ -228,7 +232,10 @@ export function hashTombstone(hash: ElementHash, tombstone: Tombstone): HashWord
     .end();
 }
 
-/** Cached, since a job's sources share one list of replacements, which can have 1,000 entries. */
+/**
+ * Caches {@link checksumOf}, since all blocks that one compaction job merged share one list of
+ * replacements, which can have 1,000 entries.
+ */
 const checksums = new WeakMap<readonly string[], number>();
 
 /** Stands in for all forgotten tombstones of one shard and kind. */
@@ -249,8 +256,8 @@ type Block = Pick<BlockRef, "id" | "shard" | "kind">;
  * A block whose ID is newer than its watermark was never forgotten. A block at or below it may have
  * been, in which case its object is gone, so the leader registers it only after finding its object.
  * That lookup is valid only until the next tombstone of the shard and kind is forgotten, because
- * it could be the block's own. A command therefore states how many had been forgotten before the
- * leader looked. None of this depends on a clock.
+ * it could be the block's own. The Raft command that registers the block therefore states how many
+ * had been forgotten before the leader looked. None of this depends on a clock.
  */
 class Watermarks {
   readonly #byPlace = new Map<string, Watermark>();

@@ -28,9 +28,9 @@ export interface TenantNames {
 const BYTES = { descriptor: 10, number: 40, service: 250, profileType: 25 } as const;
 
 /**
- * Numbers the dataset descriptors (combinations of tenant, service and label sets) of a partition,
- * so that its records can refer to them in a byte or two. The numbers are private to this node:
- * neither snapshots nor digests contain them.
+ * Numbers the dataset descriptors (combinations of tenant, service and label sets) of a partition
+ * (six hours of the block index), so that its block records can refer to them in a byte or two. The
+ * numbers are private to this node: neither snapshots nor checksums of the state contain them.
  *
  * A vocabulary is append-only, so it can safely be read while blocks are being added.
  */
@@ -131,7 +131,8 @@ export function known<T>(value: T | undefined): T {
 export type DescriptorOverlap = "inside" | "outside" | "partly";
 
 /**
- * The numbers that are kept for each descriptor. They lie side by side, since they change together.
+ * The offsets of the statistics of one descriptor in `#numbers`. They lie side by side, since they
+ * change together.
  */
 const COUNT = 0;
 const MIN_TIME = 1;

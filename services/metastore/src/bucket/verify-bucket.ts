@@ -130,6 +130,8 @@ async function problemOf(
   const ask = async () => deps.index?.getBlocks({ ids: [parseBlockKey(key)!.id] }, { signal });
   const { blocks = [], tombstones = [] } = (await retry(ask, OUTAGE_RETRIES, deps, signal)) ?? {};
   const [registered] = blocks.map(blockMetaFromWire);
+  // The problem is gone if the block is about to be removed, if an unregistered block is now in the
+  // index, or if a missing one has left it.
   if (tombstones.length > 0 || kind === (registered ? "unregistered" : "missing")) return undefined;
   const block = meta ?? registered;
   const affected = (block?.datasets ?? []).map(({ tenant, service, minTimeMs, maxTimeMs }) => ({

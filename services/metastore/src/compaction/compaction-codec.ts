@@ -66,6 +66,7 @@ export function decodeJob(bytes: ByteReader): Job {
   const deletionsUpTo = bytes.integer();
   const targetKind = targetKindOfLevel(bytes.integer());
   const job = { type: "compaction" as const, ...assignment, blocks, tenant, shard, kind, sizeBytes };
+  // Only a rollup job lists no blocks, and only it has a period.
   const period = blocks.length === 0 && rollupPeriodOf(targetKind ?? kind, bytes.integer());
   return { ...job, isRewrite, deletionsUpTo, targetKind, ...(period && { period }) };
 }

@@ -1,6 +1,9 @@
 import { DAY_MS, MINUTE_MS, SECOND_MS } from "@hearth/runtime/time-units";
 
-/** The merge policy for one level: when its blocks are merged, and how many go into each job. */
+/**
+ * The merge policy for one level: when its blocks are merged, and how many go into each job. A
+ * block's level is the number of merges behind it.
+ */
 export interface LevelSettings {
   readonly maxBlocks: number;
   /** The maximum total size of a job's source blocks. */
@@ -12,7 +15,7 @@ export interface LevelSettings {
   readonly maxAgeMs: number;
 }
 
-/** The settings with which the leader plans jobs. */
+/** The settings with which the metastore's leader plans compaction jobs. */
 export interface CompactionSettings {
   /**
    * The merge policy for each level, indexed by the level of the source blocks. There are
@@ -27,7 +30,7 @@ export interface CompactionSettings {
    * lets running queries finish reading the object.
    */
   readonly tombstoneDelayMs: number;
-  /** Maximum number of objects per removal job. */
+  /** The maximum number of objects that one job removes from the bucket. */
   readonly removalBatch: number;
   /**
    * The delay between a deletion request and the rewrite of the affected blocks. A normal merge

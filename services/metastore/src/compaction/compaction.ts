@@ -119,12 +119,14 @@ export class Compaction {
     if (this.#index.has(block.id)) return undefined;
     if (block.kind.type === "rollup") return { reason: "only its job can register a rollup" };
     this.#register(block, now.wallMs);
-    // If the block has missed a deletion that has ended, it must be merged alone. A merge applies
-    // its deletions to all sources, which may have profiles that arrived after that end.
+    // A restored block may still have rows that a finished deletion should have removed. It must be
+    // merged alone, because a merge applies its deletions to all sources, and the others may have
+    // profiles that arrived after the deletion ended.
     if (isRestored && this.#deletions.resumeFor(block.id)) this.notes.set(block.id, { type: "solo" });
     for (const { tenant, minTimeMs, maxTimeMs } of block.datasets)
       this.#dropRollups(tenant, { startMs: minTimeMs, endMs: maxTimeMs + 1 }, now);
-    // A block that had a tombstone is not new, so it cannot show that a deletion was misdated.
+    // The next step looks for deletions that cover a new block only because a clock was wrong. It
+    // does not apply to a block that had a tombstone, which is not new.
     if (tombstone) return undefined;
     // If a deletion's range is corrected, restart all merges, which may be applying the old one.
     if (this.#deletions.spareLaterProfiles(block, now))
@@ -144,7 +146,8 @@ export class Compaction {
     );
     for (const id of affected.map(({ ref }) => ref.id).sort()) this.#dropRollupsOf(id, now);
     if (this.#deletions.table.get(number)?.closedMs === undefined) return;
-    // The deletion is a restored one that has ended. Merge its blocks alone, to spare newer data.
+    // The deletion has already ended, so it was restored rather than requested now. Merge its
+    // blocks alone, so that it does not reach newer profiles in other blocks.
     for (const { ref } of affected)
       if (this.#index.has(ref.id) && !this.notes.isQuarantined(ref.id))
         this.notes.set(ref.id, { type: "solo" });
@@ -402,10 +405,10 @@ export class Compaction {
   }
 
   /**
-   * Returns whether a job with a target kind has missed a deletion and must be redone. This happens
-   * if a deletion arrives after the job was assigned and affects one of the job's source blocks. We
-   * cannot simply apply the deletion to the job's output, because rows cannot be separated once
-   * they have been summed.
+   * Returns whether a job with a target kind (one that writes a daily or downsampled block) has
+   * missed a deletion and must be redone. This happens if a deletion arrives after the job was
+   * assigned and affects one of the job's source blocks. We cannot simply apply the deletion to the
+   * job's output, because rows cannot be separated once they have been summed.
    */
   #isOutdated({ targetKind, blocks, deletionsUpTo }: CompactionJob): boolean {
     if (!targetKind) return false;
@@ -430,6 +433,7 @@ export class Compaction {
   ): string | undefined {
     if (cause === "corrupt") this.#forget(ref.id, now);
     else if (!replacements.every((id) => this.#index.has(id))) return "a replacement is not registered";
+    // Only the cause `partial` is for a block that stays in the index (see `TombstoneCause`).
     if (this.#index.has(ref.id) !== (cause === "partial")) return "the block has entered or left the index";
     this.#deleteTombstone(ref.id);
     this.orphans.forget(ref.id);

@@ -26,7 +26,10 @@ export type Decision =
   /** Ends a job without a result, which frees its blocks for other jobs. */
   | { readonly type: "cancel-job"; readonly claim: JobClaim }
   | { readonly type: "complete-job"; readonly claim: JobClaim; readonly outputs: readonly BlockMeta[] }
-  /** Quarantines a block that is in no job (with a reason), has it merged alone, or frees it. */
+  /**
+   * Sets the note of a block that is in no job: `quarantined` keeps it out of all jobs (for
+   * `reason`), `solo` has it merged alone, and `none` removes the note.
+   */
   | {
       readonly type: "note-block";
       readonly block: string;
@@ -52,16 +55,21 @@ export type Decision =
   | { readonly type: "request-rebuild" }
   | {
       readonly type: "finish-rebuild";
-      /** The open requests when the index rebuild began. A later one needs another rebuild. */
+      /**
+       * The number of open `request-rebuild` decisions when the rebuild began. A later one needs
+       * another rebuild.
+       */
       readonly requestCount: number;
       /** New jobs get higher fencing tokens than this. */
       readonly lastToken: number;
       /** Whether the bucket may have unknown objects that must not be removed as orphans. */
       readonly hasLeftovers: boolean;
     }
+  /** Adds a job that builds a rollup: a downsampled copy of a tenant's profiles in a period. */
   | { readonly type: "add-rollup-job"; readonly tenant: string; readonly period: RollupPeriod }
   /** Ends a deletion whose data is gone, or whose range was in the future. */
   | { readonly type: "end-deletion"; readonly number: number }
+  /** Moves back the tombstone watermarks that a wrong clock has left in the future. */
   | { readonly type: "lower-watermarks"; readonly toMs: number };
 
 export const WORKS = ["merge", "rewrite", "removal"] as const;

@@ -9,7 +9,7 @@ interface Assignment {
   readonly worker: string;
   /** The log time (see `Now`) at which the lease expires, or 0 if the job is unassigned. */
   readonly leaseEndsMs: number;
-  /** The number of failures that were blamed on the sources. */
+  /** The number of failures that were blamed on the source blocks. */
   readonly failures: number;
   /** Present once the job was postponed after a failure. Other work then usually comes first. */
   readonly backoff?: JobBackoff;
@@ -40,7 +40,10 @@ export interface CompactionJob extends Assignment {
    * same kind as the source block.
    */
   readonly isRewrite: boolean;
-  /** The kind of the output: daily, downsampled or a rollup. Merges and rewrites have none. */
+  /**
+   * The kind of the output if it is a daily block, a downsampled block or a rollup. It is absent
+   * for ordinary merges and for rewrites.
+   */
   readonly targetKind?: BlockKind | undefined;
   /**
    * The worker that currently holds the job must apply every deletion whose sequence number is less
@@ -63,6 +66,7 @@ export interface RemovalJob extends Assignment {
 
 export type Job = CompactionJob | RemovalJob;
 
+/** A job's number, and the fencing token with which a worker proves that it holds the job. */
 export interface JobClaim {
   readonly job: number;
   readonly token: number;
@@ -94,12 +98,15 @@ export class JobTable {
     return this.#jobs.values();
   }
 
-  /** Returns the job that merges, sums up or removes a block. There is at most one. */
+  /** Returns the job whose `blocks` contain a block. There is at most one. */
   ofBlock(id: string): Job | undefined {
     return this.#jobs.get(this.#numbers.get(id) ?? 0);
   }
 
-  /** Adds a job, in order of the numbers, or replaces it with one that has the same blocks. */
+  /**
+   * Adds a job, which must have the highest number so far, or replaces the job with the same
+   * number, which must have the same blocks.
+   */
   set(job: Job): void {
     if (!this.#jobs.has(job.number)) for (const id of job.blocks) this.#numbers.set(id, job.number);
     this.#subtract(this.#jobs.get(job.number));

@@ -1,6 +1,6 @@
-/**
- * Encodes an orphan candidate (an unregistered object in the bucket) for a snapshot. The
- * corresponding decoder throws `DataLossError` if the data is truncated.
+/*
+ * An orphan is a block's object in the bucket that was never registered in the index. A sweep is a
+ * scan of the bucket for such objects.
  */
 import type { NoteOrphansCommand } from "@hearth/proto/hearth/metastore/v1";
 import { isUlid } from "@hearth/runtime";
@@ -209,7 +209,8 @@ export class OrphanWatch {
    * Returns whether a candidate's grace period has ended, so that its object can be removed.
    *
    * The period must have ended before the sweep started, not merely before the command is applied.
-   * This guarantees that the sweep saw every dead letter written during the grace period.
+   * This guarantees that the sweep saw every dead letter written during the grace period. (A dead
+   * letter records a block that could not be registered, so that it can be registered later.)
    *
    * Returns false if `object` merely shares the candidate's ID, but belongs to a different tenant
    * or shard.
@@ -231,6 +232,7 @@ export function hashCandidate(hash: ElementHash, candidate: Candidate): ElementH
   return hash.integer(firstMs).integer(lastMs).end();
 }
 
+/** Encodes a candidate for a snapshot. The decoder throws `DataLossError` if data is truncated. */
 export function encodeCandidate(candidate: Candidate, out: ByteWriter): void {
   out.string(candidate.id);
   out.string(candidate.tenant);

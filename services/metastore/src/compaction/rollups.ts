@@ -19,7 +19,7 @@ export type RollupEntry = RollupPeriod &
 export class RollupTable {
   /** The fencing token of the rollup job that was assigned last. */
   lastFencingToken = 0;
-  /** The latest end comes first, so that fresh data is compared with only one entry. */
+  /** Sorted by end, latest first, so that a search for recent times can stop at the first entry. */
   readonly #byTenant = new Map<string, readonly RollupEntry[]>();
 
   add(tenant: string, entry: RollupEntry): void {
@@ -60,7 +60,7 @@ export function* rollupSources(
 ): Generator<BlockRef & { readonly datasetCount: number }, undefined> {
   const overlaps = (times?: { minTimeMs: number; maxTimeMs: number }): boolean =>
     times !== undefined && times.minTimeMs < period.endMs && times.maxTimeMs >= period.startMs;
-  // A tenant's times may be stale, but are then only too wide.
+  // A partition's time range for a tenant may be outdated, but is then too wide, never too narrow.
   const partitions = index
     .partitionsOverlapping(period)
     .filter(({ tenants }) => overlaps(tenants.get(tenant)));

@@ -46,7 +46,7 @@ interface NextJob extends ReadyJob {
   readonly dueMs: number;
 }
 
-/** A time that is this much earlier than the one before means that the clock was set back. */
+/** If a plan's time is this much earlier than that of the last plan, the clock was set back. */
 const SET_BACK_MS = 2 * 60_000;
 
 interface Queue {

@@ -68,6 +68,7 @@ export interface DatasetScope {
    * deleted.
    */
   readonly coveredSets: Uint8Array;
+  /** Whether every row of the dataset is deleted. */
   readonly isCovered: boolean;
 }
 
@@ -127,6 +128,7 @@ export function visibleStats(
           isVisible = true;
           minTimeMs = Math.min(minTimeMs, times.minTimeMs);
           maxTimeMs = Math.max(maxTimeMs, times.maxTimeMs);
+          // The dataset's record continues with its offset, which we skip, and its size.
           numbers.integer();
           sizeBytes += numbers.integer();
         });
@@ -137,6 +139,7 @@ export function visibleStats(
   return blockCount === 0 ? undefined : { ...stored, blockCount, sizeBytes, minTimeMs, maxTimeMs };
 }
 
+/** Adds one block to `sum`. Here, `row` is the block's position in the index, not a profile. */
 function addRow(
   sum: { -readonly [K in keyof DeletionReach]: number },
   { partition, row }: { readonly partition: Partition; readonly row: number },

@@ -14,8 +14,9 @@ const MAX_AHEAD_MS = 10 * 60_000;
 const MIN_ERROR_MS = 2_000;
 
 /**
- * Returns the exclusive end of a deletion that is requested now. If the tenant has profiles from
- * the far future, the clock is behind or was ahead. They were recorded in the past all the same.
+ * Returns the exclusive end of a deletion that is requested now, which is at most the present. If
+ * the tenant has profiles from the far future, the clock is behind or was ahead. They were still
+ * recorded before the request, so the deletion may then extend to the newest of them.
  */
 export function endOfRequest({ tenant, endMs }: DeletionRequest, index: BlockIndex, wallMs: number): number {
   const newestMs = index.tenantStats(tenant)?.maxTimeMs ?? 0;
@@ -26,11 +27,11 @@ export function endOfRequest({ tenant, endMs }: DeletionRequest, index: BlockInd
  * Returns the ranges that must replace a deletion so that it spares a new segment, or undefined if
  * the deletion is right as it is.
  *
- * Say that a clock showed 18:00 at the request, and shows 12:05 five minutes later in log time,
- * which never jumps. By this clock, the request was made at 12:00, and the deletion would swallow
- * six more hours of profiles. If the segment's writer and its profiles confirm the new time, the
- * deletion is split: one range ends at 12:00, and one from 12:15 to 18:00 clears what was stored
- * under the old time.
+ * Say that a clock showed 18:00 at the request, and is then corrected. Five minutes later
+ * (measured in log time, which never jumps), it shows 12:05. So the request was really made at
+ * 12:00, and the deletion would swallow six more hours of profiles. If the segment's writer and its
+ * profiles confirm the new time, the deletion is split: one range ends at 12:00, and one from 12:15
+ * to 18:00 clears what was stored under the old time.
  */
 export function splitAtRequest(
   deletion: Deletion,

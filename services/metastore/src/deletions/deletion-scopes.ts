@@ -23,7 +23,7 @@ export interface DescriptorScope<D extends CompiledDeletion = Deletion> {
   readonly isWhole: boolean;
 }
 
-/** How deletions affect a block. */
+/** How deletions affect a block. Each block is one row of an index partition, hence the name. */
 export interface RowScope {
   /**
    * The deletions that may match some of the block's rows but have not been applied to the block
@@ -146,7 +146,8 @@ export function touches(
   if (number <= applied || times.minTimeMs >= endMs || times.maxTimeMs < startMs) return false;
   if (closedMs === undefined) return true;
   // The deletion ended at `closedMs`, and spares later data. Blocks merged since then were ruled
-  // out by `applied` above. For a segment, we can only go by the time in its ID.
+  // out by `applied` above. For a segment (a block that was never merged), we can only go by the
+  // time in its ID.
   const { id, kind } = partition.blockRef(row);
   return kind.type !== "segment" || ulidTimeMs(id) < closedMs;
 }

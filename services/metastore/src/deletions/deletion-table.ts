@@ -3,7 +3,10 @@ import { DELETION_LIMITS, hashDeletion, type Deletion } from "./deletion.ts";
 
 const NONE: readonly Deletion[] = [];
 
-/** Stores all known deletions, both active and ended, and maintains a digest of them. */
+/**
+ * Stores all known deletions, both in force and ended, and maintains a digest (a hash by which
+ * nodes compare their state) of them.
+ */
 export class DeletionTable {
   /** The deletions that are in force, keyed by deletion number and kept in ascending order. */
   readonly #inForce = new Map<number, Deletion>();
@@ -46,8 +49,8 @@ export class DeletionTable {
   }
 
   /**
-   * Yields all deletions. The active deletions come first, sorted by number, followed by the ended
-   * deletions in the order in which they ended.
+   * Yields all deletions. The deletions in force come first, sorted by number, followed by the
+   * ended deletions in the order in which they ended.
    */
   *all(): Generator<Deletion> {
     yield* this.#inForce.values();

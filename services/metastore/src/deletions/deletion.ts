@@ -18,7 +18,10 @@ export interface Deletion extends CompiledDeletion {
   readonly requestedLogMs: number;
   /** When `clearedMs` or `goneMs` was last set. */
   readonly stageLogMs: number;
-  /** The number of the original deletion that this one corrects, or 0. See `splitAtRequest`. */
+  /**
+   * The number of the deletion that this one replaces because the clock was wrong when that was
+   * requested, or 0. See `splitAtRequest`.
+   */
   readonly replaces: number;
   readonly requestedBy: string;
   readonly reason: string;
@@ -32,7 +35,7 @@ export interface Deletion extends CompiledDeletion {
    * set, {@link clearedMs} is set too.
    */
   readonly goneMs: number | undefined;
-  /** The time at which the deletion ceased to be in force. */
+  /** The time at which the deletion ceased to be in force, that is, to apply to any data. */
   readonly endedMs: number | undefined;
   /**
    * The time at which the deletion first ended. An index rebuild that finds a block from before

@@ -36,13 +36,16 @@ export interface DeletionsCapture {
  *
  * Each block records the most recent deletion that has been applied to it, so we can tell from the
  * index which blocks may still contain deleted rows. A deletion stays in force for a while after
- * the matching data has been removed, so that it also covers data that arrives late.
+ * the matching data has been removed, so that it also covers data that arrives late. {@link
+ * Deletion} explains the stages: cleared, gone, ended and closed.
  */
 export class Deletions {
   readonly table = new DeletionTable();
   readonly affected = new AffectedBlocks();
   readonly scopes = new DeletionScopes(this.table);
-  /** Finds the blocks that ended deletions would affect, not counting withdrawn deletions. */
+  /**
+   * Finds the blocks that ended deletions would affect, not counting those that `#withdraw` ended.
+   */
   readonly #pastScopes = new DeletionScopes(this.table, () =>
     [...this.table.all()].filter(({ endedMs, goneMs }) => endedMs !== undefined && goneMs !== undefined),
   );
@@ -57,7 +60,8 @@ export class Deletions {
     const reason = requestRejection(request);
     if (reason !== undefined) return { type: "rejected", reason };
     const { tenant, requestId, maxInForce, restored } = request;
-    // A restored deletion was acknowledged once, so no limit may reject it now.
+    // A deletion that is restored from its record in the bucket was acknowledged once, so no limit
+    // may reject it now.
     if (restored) {
       this.#restore(request, restored, now);
       return { type: "deletion-requested", number: restored.number };
@@ -86,7 +90,8 @@ export class Deletions {
     const { number, replaces, endedMs, goneMs } = restored;
     if (!this.table.get(number)) {
       this.#withdraw(replaces, now.wallMs);
-      // An index from a backup may also have an earlier correction of the same deletion.
+      // An index from a backup may also have an earlier replacement for the same deletion, which
+      // `spareLaterProfiles` made.
       for (const other of replaces > 0 ? this.table.ofTenant(request.tenant) : []) {
         const isSamePart = other.replaces === replaces && other.startMs === request.startMs;
         if (isSamePart && other.number < number) this.#withdraw(other.number, now.wallMs);
@@ -122,9 +127,9 @@ export class Deletions {
   }
 
   /**
-   * Replaces the deletions that reach into a newly registered segment only because a clock was
-   * wrong, and returns whether there were any. Blocks and caches know a deletion by its number, so
-   * its range is never changed in place.
+   * Replaces the deletions that cover a newly registered segment (a block of fresh profiles) only
+   * because a clock was wrong, as {@link splitAtRequest} explains, and returns whether there were
+   * any. Blocks and caches know a deletion by its number, so its range is never changed in place.
    */
   spareLaterProfiles(block: NewBlock, now: Now): boolean {
     if (block.kind.type !== "segment" || !this.affected.has(block.id)) return false;

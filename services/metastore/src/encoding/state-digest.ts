@@ -14,6 +14,7 @@
  * their digests.
  */
 
+/** The multipliers of MurmurHash3: `C1` and `C2` for the high word, `D1` and `D2` for the low. */
 const C1 = 0xcc9e_2d51;
 const C2 = 0x1b87_3593;
 const D1 = 0x239b_961b;

@@ -11,7 +11,7 @@ export interface BlockReader {
 
 /** What a node knows about the other processes that read blocks. */
 export interface BlockReaders {
-  /** A silent process is included until it is forgotten, because it may only be cut off. */
+  /** Includes processes whose recent heartbeats are missing, because they may only be cut off. */
   readonly heard: readonly BlockReader[];
   /** Whether the node has run for long enough to have heard from every process. */
   readonly isComplete: boolean;
@@ -21,7 +21,8 @@ export interface BlockReaders {
  * Returns the newest block format that segment writers and compaction workers may use. While some
  * readers may be unknown, the result is 0, and segment writers keep the format that they have.
  *
- * @param support.areNodesCurrent - whether all metastore nodes have confirmed our state version.
+ * @param support.areNodesCurrent - whether all metastore nodes have confirmed that they run
+ *   this build's version of the replicated state machine (`STATE_VERSION`).
  * @param support.readers - undefined if this process is the whole installation.
  */
 export function writableBlockFormat(
@@ -33,7 +34,7 @@ export function writableBlockFormat(
   const running = readers.heard.filter(({ isStopping }) => !isStopping);
   const common = Math.min(newest, ...running.map(({ blockFormat }) => blockFormat));
   if (common <= oldest) return oldest;
-  // Only query frontends report on the query backends.
+  // Only a query frontend's heartbeat tells which formats the query backends can read.
   const hasFrontend = running.some(({ process }) => process.components.includes("query-frontend"));
   return hasFrontend && readers.isComplete ? common : 0;
 }

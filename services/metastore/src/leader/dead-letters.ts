@@ -47,8 +47,8 @@ interface ReadableLetter extends Letter {
  * block again is a no-op.
  *
  * A letter is also deleted if its block has since been compacted and removed, or if the block was
- * discarded as an orphan before the letter arrived. If the block is rejected for any other reason,
- * the letter is moved aside for an operator to inspect.
+ * discarded as an orphan (an object that the index does not know) before the letter arrived. If the
+ * block is rejected for any other reason, the letter is moved aside for an operator to inspect.
  *
  * @returns the number of letters that were found, without those that this build cannot read.
  * @throws if a bucket operation or the registration fails. The next call starts from the beginning.
@@ -128,7 +128,8 @@ async function registerLetters(
       continue;
     }
     const isGone = rejection?.cause === "gone";
-    // Confirm with a listing: if the segment exists, it would be removed once its letter is gone.
+    // The block counts as gone, but we confirm that with a listing. If its object still exists,
+    // deleting the letter would let it be removed as an orphan.
     if (isGone && (await isListed(deps, blockKeyOfLetter(letter.letter), signal))) continue;
     await deps.objectStore.delete(letter.key, signal);
     deps.metrics.deadLetters.inc({ status: isGone ? "gone" : rejection ? "given_up" : "registered" });

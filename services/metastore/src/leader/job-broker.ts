@@ -177,8 +177,9 @@ export function pollResponse(
       });
     } else {
       const objects = job.blocks.flatMap((id) => compaction.tombstones.get(id) ?? []);
-      // The worker first verifies the blocks that replaced the objects. If that has failed, it gets
-      // the registered blocks that those were merged into, which may be intact.
+      // The worker first verifies the blocks that replaced the objects. If an earlier attempt has
+      // failed, it gets the registered blocks that the replacements were merged into, which may be
+      // intact.
       const replacements = replacementsOf({ index, compaction }, objects, {
         areRegistered: job.failures > 0,
       });

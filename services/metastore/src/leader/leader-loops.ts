@@ -68,8 +68,8 @@ export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, setting
 type CleanupDeps = HealingDeps & PastDayDeps & RetentionDeps & Pick<LeaderLoopDeps, "metrics">;
 
 /**
- * Expires blocks, repairs the index, and plans the jobs for past days. Returns false if more of
- * these are due.
+ * Expires blocks, repairs the index, and plans the jobs that compact or downsample past days.
+ * Returns false if more of those jobs are due.
  *
  * @throws if the bucket or the log fails. The next round does what remains.
  */

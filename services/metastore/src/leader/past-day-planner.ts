@@ -11,8 +11,8 @@ export interface PastDayDeps {
   readonly state: () => MetastoreState;
   readonly cutoffs: Pick<Cutoffs, "beforeMs">;
   /**
-   * The per-service size limit for daily blocks, or 0 to disable daily compaction. See {@link
-   * DailyRule.maxDatasetBytes}.
+   * The per-service size limit for daily blocks (a past day's small blocks, merged into one), or 0
+   * to disable daily compaction. See {@link DailyRule.maxDatasetBytes}.
    */
   readonly dailyDatasetBytes: number;
 }
@@ -82,7 +82,8 @@ export async function planPastDays(
   signal: AbortSignal,
 ): Promise<{ jobCount: number; isComplete: boolean }> {
   const { proposer, state, dailyDatasetBytes } = deps;
-  // Daily compaction loses nothing, so it need not wait after the clock has jumped.
+  // Unlike downsampling, daily compaction loses no detail, so it can use the wall clock even right
+  // after that has jumped.
   const nowMs = proposer.now().wallMs;
   const times = { nowMs, settleMs: LATE_DATA_MS };
   const cutoffs = downsamplingCutoffsOf(state().index.tenants(), deps.cutoffs, LATE_DATA_MS);

@@ -87,7 +87,10 @@ export type SweepOutcome =
       readonly type: "complete";
       /** The total number of block objects in the bucket. */
       readonly objectCount: number;
-      /** These count the objects that were left alone, by the reason. */
+      /**
+       * These count the unregistered objects that were left alone, by the reason. See `isOld`,
+       * `withoutNeeded` and, for the last two, `classifyOutput`.
+       */
       readonly old: number;
       readonly needed: number;
       readonly unfinished: number;
@@ -172,8 +175,9 @@ export function isOld(id: string, sinceMs: number | undefined, wallMs: number): 
  * Returns whether a sweep found suspiciously many unregistered objects. If so, the index has
  * probably lost track of valid blocks, and none of the objects can safely be removed.
  *
- * @param sweep.unknownCount - leaves out the segments from within the watch. None of those was
- *   acknowledged, and a bucket that hangs for a minute leaves hundreds of them.
+ * @param sweep.unknownCount - the unregistered objects, without the segments that are not
+ *   {@link isOld}. No client was told that those were stored, and a bucket that hangs for a minute
+ *   leaves hundreds of them.
  * @param sweep.objectCount - the total number of block objects in the bucket.
  */
 export function hasTooManyUnknown(
@@ -240,8 +244,9 @@ function report(
 }
 
 /**
- * Leaves out the objects that may be the last copy of their profiles. An older copy of the bucket
- * has sources that the index has long forgotten, and lacks the blocks that they were merged into.
+ * Leaves out the objects that may be the last copy of their profiles. If the bucket was restored
+ * from an older copy, it has blocks that the index dropped when they were merged, and lacks the
+ * results of those merges. So we spare an orphan if a missing block may have replaced it.
  */
 async function withoutNeeded(
   { clock, objectStore, state }: SweepDeps,

@@ -92,6 +92,7 @@ export class RaftMetrics {
     const known = leader === undefined ? undefined : `${term} ${leader}`;
     if (known !== undefined && known !== this.#leader) this.#metrics.leaderChanges.inc();
     this.#leader = known ?? this.#leader;
+    // After a timeout, a follower is a pre-candidate first. A leadership transfer skips that.
     const isTransfer = role === "candidate" && this.#role === "follower";
     if (role === "candidate" && this.#role !== "candidate") {
       this.#metrics.elections.inc({ reason: isTransfer ? "transfer" : "timeout" });

@@ -79,7 +79,8 @@ export class CompactionMetrics {
     queuedJobs.reset();
     for (const job of jobs.all()) {
       const status = job.worker === "" ? "unassigned" : "in_progress";
-      // A job with a backoff stays `set_aside` during retries, or they would reset the alert.
+      // A job that was postponed after a failure stays `set_aside` even while it is retried.
+      // Otherwise, each retry would reset an alert on this status.
       queuedJobs.inc({ level: levelOf(job), status: job.backoff ? "set_aside" : status }, 1);
     }
   }

@@ -35,10 +35,11 @@ type StoredSpan = TimeSpan & { readonly sizeBytes: number };
 /** Profiles get this long to arrive after the end of their period. */
 const SETTLE_MS = 15 * 60_000;
 const LONG_BLOCK_MS = 4 * HOUR_MS;
+/** From this age on, a segment that is alone in its queue is merged by itself. */
 const LONE_SEGMENT_MS = 60_000;
 /** A job's metadata travels in one message. Larger periods get shorter rollups. */
 export const ROLLUP_LIMITS = { jobs: 100, blocks: 5_000, datasets: 20_000 };
-/** A dataset that spans more has a wrong clock, and counts only for its first and last day. */
+/** A dataset that spans more days comes from a wrong clock. Only its first and last day count. */
 const MAX_SPAN_DAYS = 100;
 
 /** Returns the decisions, newest day first. The state may change between the steps. */
@@ -92,7 +93,10 @@ function* openDays(
   return all.filter((day) => bytesOf(day) >= plan.minBytes);
 }
 
-/** A late profile stretches its block over days, so a long block counts by its datasets. */
+/**
+ * Returns the time spans over which a block's bytes are spread. One late profile can stretch a
+ * block over days, so a long block has a span for each dataset.
+ */
 function storedSpans(partition: Partition, row: number): StoredSpan[] {
   const [startMs, endMs] = [partition.minTimeOf(row), partition.maxTimeOf(row) + 1];
   if (endMs - startMs <= LONG_BLOCK_MS)
@@ -147,7 +151,10 @@ function evaluate(state: MetastoreState, candidate: Candidate, plan: RollupPlan)
   return blocks > 0 ? [{ type: "add-rollup-job", tenant, period }] : [];
 }
 
-/** Rollups cannot read segments, and a shard's only segment would wait a day for its merge. */
+/**
+ * Starts the merge of a segment that is alone in its queue. Rollup jobs cannot read segments, and
+ * such a segment would otherwise wait a day for others to be merged with.
+ */
 function mergeIfLone(
   { compaction }: MetastoreState,
   { id, kind }: BlockRef,

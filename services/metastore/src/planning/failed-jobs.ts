@@ -48,7 +48,10 @@ export function planFailure(
     : setAside(job, failure, now);
 }
 
-/** Releases the given blocks from quarantine, or all quarantined blocks if `ids` is empty. */
+/**
+ * Releases the given blocks from quarantine, which keeps faulty blocks out of compaction. If `ids`
+ * is empty, it releases all quarantined blocks.
+ */
 export function planReleases(notes: BlockNotes, ids: readonly string[]): Decision[] {
   const wanted = ids.length > 0 ? [...new Set(ids)] : notes.all().map(([id]) => id);
   return wanted

@@ -9,12 +9,15 @@ import { dueRemovals } from "./removals.ts";
 import { dueRewrites } from "./rewrites.ts";
 import { splitJob } from "./failed-jobs.ts";
 
-/** Bounds the number of jobs while the bucket rejects all removals. */
+/**
+ * No new job to remove objects is created while this many are set aside (postponed after a
+ * failure). That bounds the number of jobs while the bucket rejects all removals.
+ */
 const MAX_SET_ASIDE_REMOVALS = 100;
 /**
- * Rollups (downsampled copies) and jobs that were set aside after a failure go first once
- * `lastNumber` has grown by this much. A job normally draws twice from that counter, for its number
- * and its fencing token, so this is about 20 jobs.
+ * Jobs that build rollups (downsampled copies) and jobs that were set aside go first if none of
+ * their kind has started while the counter `lastNumber` grew by this much. A job normally draws
+ * twice from that counter, for its number and its fencing token, so this is about 20 jobs.
  */
 const STARVATION_GAP = 40;
 
@@ -62,16 +65,16 @@ export class JobScheduler {
       .filter(({ worker, backoff }) => worker === "" && backoff && backoff.untilMs <= this.#now.logMs)
       .sort((a, b) => a.backoff!.untilMs - b.backoff!.untilMs);
     const ranRecently = all.some(({ backoff, token }) => backoff && lastNumber - token < STARVATION_GAP);
-    const periods = waiting.filter(isRollupJob).sort((a, b) => b.period.endMs - a.period.endMs);
+    const rollupJobs = waiting.filter(isRollupJob).sort((a, b) => b.period.endMs - a.period.endMs);
     const merged = new Set<string>();
     if (!ranRecently) yield* this.#existing(overdue.splice(0, 1));
-    if (lastNumber - rollups.lastFencingToken >= STARVATION_GAP) yield* this.#existing(periods);
+    if (lastNumber - rollups.lastFencingToken >= STARVATION_GAP) yield* this.#existing(rollupJobs);
     yield* this.#existing(waiting.filter((job) => !isPastDayJob(job) && !isRollupJob(job)));
     yield* this.#merges(merged);
     yield* this.#rewrites(merged);
     yield* this.#removal(all);
     yield* this.#existing(waiting.filter(isPastDayJob));
-    yield* this.#existing(periods);
+    yield* this.#existing(rollupJobs);
     yield* this.#existing(overdue);
   }
 
@@ -107,7 +110,10 @@ export class JobScheduler {
     }
   }
 
-  /** A segment with deleted rows is merged rather than rewritten, which gives level 1 blocks. */
+  /**
+   * A rewrite copies a block without its deleted rows. A segment (a block that has not been
+   * compacted yet) is merged on its own instead, which gives level 1 blocks.
+   */
   *#rewrites(merged: ReadonlySet<string>): Generator<Decision[]> {
     const { jobs, notes } = this.#state.compaction;
     const { affected } = this.#state.deletions;

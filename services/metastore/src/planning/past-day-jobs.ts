@@ -4,7 +4,7 @@
  *
  * Once a day is old enough to be downsampled, its blocks are grouped by tenant, shard and kind, and
  * each group is packed into as few jobs as possible. Each job sums its sources into one block of
- * the coarsest resolution that is due. Otherwise, daily compaction merges the day's small blocks
+ * the coarsest resolution that is due. Until then, daily compaction merges the day's small blocks
  * into larger ones, with their rows unchanged, so that queries over weeks open fewer objects.
  *
  * Late data is downsampled by a separate job, whose output is not merged with the earlier ones. A
@@ -171,7 +171,9 @@ class DatasetSizes {
   }
 }
 
-/** Returns how many more past-day jobs there may be. Jobs with a backoff don't count. */
+/**
+ * Returns how many more past-day jobs there may be. Those postponed after a failure don't count.
+ */
 function freeJobCountOf(jobs: JobTable, { maxJobs }: PastDayPlan): number {
   return maxJobs - Array.from(jobs.all()).filter((job) => isPastDayJob(job) && !job.backoff).length;
 }
@@ -267,6 +269,7 @@ function* downsamplingGroups(
   let batch: BlockRef[] = [];
   let sizeBytes = 0;
   for (const block of blocks) {
+    // After an earlier failure, this block must be compacted alone.
     if (notes.isSolo(block.id)) {
       yield [block];
       continue;

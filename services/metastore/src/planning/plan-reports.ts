@@ -1,7 +1,7 @@
 /**
- * A poll takes up to two commands. The first, which is planned here, records what the worker has
- * reported. `JobScheduler` then plans the second on the new state, so that the output of a job can
- * go straight into the next one.
+ * A compaction worker's poll takes up to two commands in the Raft log. The first, which is planned
+ * here, records what the worker has reported. `JobScheduler` then plans the second on the new
+ * state, so that the output of a job can go straight into the next one.
  */
 import { expectKnownFormat, type BlockMeta } from "@hearth/block";
 import { InvalidArgumentError, assertNever } from "@hearth/errors";
@@ -148,7 +148,8 @@ function evaluateReport(state: MetastoreState, poll: Poll, { claim, outcome }: J
       return { decisions: [releaseJob(job)] };
     case "failed": {
       const failure = withLoggedReasons(outcome.value);
-      // The sources of a rollup may have been merged and removed while it was being built.
+      // The sources of a rollup (a downsampled copy of a period) may have been merged and removed
+      // while it was being built.
       if (isRollupJob(job) && failure.faults.some(({ block }) => !state.index.has(block)))
         return { decisions: [releaseJob(job)] };
       if (job.type === "removal") return { decisions: planFailedRemoval(state, job, failure, now) };
@@ -228,7 +229,8 @@ function* planDeletions(
     yield { type: "drop-block", block: id, cause: "unwanted" };
   for (const deletion of deletions.table.inForce()) {
     const { number, goneMs, stageLogMs } = deletion;
-    // A deletion of a future range, or one that ended before, has no late arrivals to wait for.
+    // A deletion of a future range, or one that had ended and was put back into force by an index
+    // rebuild (`closedMs`), need not wait for profiles that arrive late.
     const keepMs = isFutureRange(deletion) || deletion.closedMs !== undefined ? 0 : settings.deletionKeepMs;
     if (goneMs !== undefined && now.logMs - stageLogMs >= keepMs) yield { type: "end-deletion", number };
   }

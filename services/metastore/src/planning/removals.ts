@@ -1,7 +1,9 @@
 /**
- * An object is removed only after the blocks that have replaced it have been read
- * back and found intact. A replacement that fails this check is quarantined, and an index rebuild
- * brings its sources back. See docs/internals/compaction.md.
+ * A block that leaves the index gets a tombstone: a record that its object is to be removed from
+ * the bucket. The object is removed only after the blocks that have replaced it have been read back
+ * and found intact. A replacement that fails this check is quarantined (left out of compaction),
+ * and an index rebuild brings back the blocks that it was merged from, its sources. See
+ * docs/internals/compaction.md.
  */
 import { create } from "@bufbuild/protobuf";
 import { type JobFailed, SourceFaultSchema } from "@hearth/proto/hearth/metastore/v1";
@@ -16,8 +18,9 @@ import { isBadInput, setAside } from "./failed-jobs.ts";
 type State = Pick<MetastoreState, "index" | "compaction">;
 
 /**
- * Returns about `count` objects that left the index by the log time `beforeMs` and may be removed,
- * oldest first. The sources of one merge stay together, so that its outputs are read only once.
+ * Returns about `count` objects that left the index by `beforeMs` (a log time, see {@link Now}) and
+ * may be removed, oldest first. The sources of one merge stay together, so that its outputs are
+ * read only once.
  */
 export function dueRemovals(state: State, count: number, beforeMs: number): string[] {
   const { notes, tombstones } = state.compaction;
@@ -114,7 +117,10 @@ export function isUnwanted({ compaction }: State, id: string): boolean {
   return true;
 }
 
-/** Returns the objects that wait for unreadable replacements, so that the others can go ahead. */
+/**
+ * Returns a fault for each of the job's objects that has an unreadable replacement, so that the
+ * job's other objects can still be removed.
+ */
 function blockedObjects(state: State, job: RemovalJob, { faults, reason }: JobFailed): JobFailed["faults"] {
   const unreadable = new Set(faults.map(({ block }) => block));
   const objects = job.blocks.flatMap((id) => state.compaction.tombstones.get(id) ?? []);

@@ -20,6 +20,7 @@ import type { Rebuilds } from "./rebuild/rebuilds.ts";
 import type { Directory } from "@hearth/raft-node";
 
 export interface CatchUpProgress {
+  /** Whether the deletions that are recorded in the bucket have been restored. */
   readonly hasDeletions: boolean;
   /** The index has every block that was acknowledged before this time; 0 while catching up. */
   readonly completeUntilMs: number;
@@ -58,6 +59,10 @@ const READ_WAIT_MS = 1_500;
 /** How often `completeUntilMs` is saved to the progress file, and followers ask for it. */
 const PROGRESS_INTERVAL_MS = 60_000;
 
+/**
+ * Catches up in rounds. In each, the leader restores what is missing, or a follower asks for the
+ * leader's progress.
+ */
 export class CatchUp {
   readonly #deps: CatchUpDeps;
   /** The time between the leader's rounds, or 0 if it must not register dead letters. */

@@ -57,7 +57,7 @@ export interface CompactionAdminDeps {
   readonly reader: StateReader;
   readonly proposer: CommandProposer;
   readonly settings: ReportSettings;
-  /** Merges segments sooner for a short time, or throws a `NotLeaderError`. */
+  /** Briefly makes compaction merge new blocks (segments) sooner. May throw a `NotLeaderError`. */
   readonly compactEarly: () => void;
 }
 
@@ -66,7 +66,7 @@ const MAX_IDS = 10_000;
 
 /**
  * Implements `CompactionAdminService`, which lets operators inspect compaction and release blocks
- * from quarantine.
+ * from quarantine, where compaction leaves them alone.
  */
 export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegistration {
   return implement(CompactionAdminService, {

@@ -35,7 +35,10 @@ const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
 export function indexService(deps: {
   registry: BlockRegistry;
   clock: Pick<Clock, "nowMs">;
-  /** Returns why the index has no room for new segments, or undefined if it has. */
+  /**
+   * Returns why the index has no room for new segments (blocks of fresh profiles), or undefined if
+   * it has.
+   */
   fullProblem: () => string | undefined;
   blockFormat: () => number;
   reader: Reader;

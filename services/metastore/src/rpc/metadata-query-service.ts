@@ -83,12 +83,13 @@ export function metadataQueryService(deps: {
         }),
         newBlocksWait: deps.newBlocksWait(),
       }));
-      const own = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, waitToResume });
-      const blocks = await own.finish(matching, signal);
+      const slicer = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, waitToResume });
+      const blocks = await slicer.finish(matching, signal);
       deps.segmentReads.note(blocks);
       // A caller in this process gets cached messages, which nobody has to encode or decode.
       const isPacked = protocolName !== "in-process";
-      const build = () => own.finish(blocksResponse(blocks, isPacked ? new PackedBlockList() : wire), signal);
+      const build = () =>
+        slicer.finish(blocksResponse(blocks, isPacked ? new PackedBlockList() : wire), signal);
       const memoryBytes = blocks.reduce((sum, block) => sum + block.memoryBytes, 0);
       const response = await (memoryBytes > LARGE_BYTES ? large.run(tenant, build, signal) : build());
       return {
@@ -107,10 +108,10 @@ export function metadataQueryService(deps: {
         listing: queryLabels(index, deletions.scopes, query),
         newBlocksWait: deps.newBlocksWait(),
       }));
-      const own = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, waitToResume });
-      const { labelSets, mayBeDeleted } = await own.finish(listing, signal);
+      const slicer = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, waitToResume });
+      const { labelSets, mayBeDeleted } = await slicer.finish(listing, signal);
       return create(QueryMetadataLabelsResponseSchema, {
-        labelSets: await own.finish(encodeLabelSets(labelSets), signal),
+        labelSets: await slicer.finish(encodeLabelSets(labelSets), signal),
         mayBeDeleted,
         newBlocksWait,
       });
@@ -122,7 +123,10 @@ export function metadataQueryService(deps: {
 const MANY_SEGMENTS = 20;
 const REPORT_INTERVAL_MS = 10_000;
 
-/** Notices queries that have to read many segments, and reports them at a limited rate. */
+/**
+ * Notices queries that have to read many segments (small blocks that are not compacted yet). It
+ * calls `report` at a limited rate, which makes the leader compact them early.
+ */
 export class SegmentReads {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #report: () => void;

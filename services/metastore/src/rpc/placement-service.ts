@@ -5,7 +5,10 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import { notLeader } from "@hearth/raft-node";
 
-/** The typical size of a sample in a `samples` section, which datasets stored as pushed lack. */
+/**
+ * The typical size of a sample in a `samples` section. We estimate with it if a dataset has no such
+ * section, because its profiles are stored in the form in which they were pushed.
+ */
 const BYTES_PER_SAMPLE = 2;
 
 /**

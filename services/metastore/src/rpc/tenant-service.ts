@@ -19,7 +19,9 @@ const STATES = { new: NamesState.NEW, known: NamesState.KNOWN, overgrown: NamesS
 
 export interface TenantServiceDeps {
   readonly reader: Reader;
-  /** Pushes wait for this reader, so it must not wait until the index has caught up. */
+  /**
+   * Pushes wait for this reader, so it must not wait until the index has caught up with the bucket.
+   */
   readonly usageReader: Reader;
   readonly clock: Clock;
   readonly deletions: DeletionRegistry;

@@ -22,8 +22,8 @@ import { decisionFromWire, decisionToWire } from "../compaction/decision-codec.t
 /**
  * The version of the state machine. Increment it whenever a change could make old and new code
  * compute different states from the same log. This includes adding a command, changing a command's
- * effects, and adding to the digest. `recorded-log.test.ts` notices such changes. A change in
- * `planning/` never needs a new version.
+ * effects, and adding to the digest (the hash of the state that nodes compare).
+ * `recorded-log.test.ts` notices such changes. A change in `planning/` never needs a new version.
  */
 export const STATE_VERSION = 13;
 /** The state versions whose commands this build can encode and apply. A number is never reused. */
@@ -47,8 +47,13 @@ type CommandBody =
   | {
       readonly type: "add-blocks";
       readonly blocks: readonly CheckedBlock<NewBlock>[];
-      /** `Watermarks.forgottenCount` from before the leader checked that the objects exist. */
+      /**
+       * How many tombstones (records of removed blocks) the state had forgotten when the leader
+       * checked that the objects exist. A tombstone forgotten since may be that of one of these
+       * blocks. See `tombstones.ts`.
+       */
       readonly forgottenCount: number;
+      /** Set by a rebuild of the index, which registers blocks even if they have tombstones. */
       readonly isRestored: boolean;
     }
   | { readonly type: "record-decisions"; readonly decisions: readonly Decision[] }
@@ -105,7 +110,10 @@ export function encodeRequestDeletion(request: DeletionRequest, envelope: Comman
   return encodeCommand({ case: "requestDeletion", value }, envelope);
 }
 
-/** Encodes a command that records this metastore's owner ID, which it uses to claim the bucket. */
+/**
+ * Encodes a command that records this metastore's owner ID, with which it marks the bucket as its
+ * own.
+ */
 export function encodeClaimBucket(claim: BucketOwnerClaim, envelope: CommandEnvelope): Uint8Array {
   return encodeCommand({ case: "claimBucket", value: create(ClaimBucketCommandSchema, claim) }, envelope);
 }

@@ -9,8 +9,8 @@ import type { Job } from "../compaction/job-table.ts";
 import { planView } from "../compaction/waiting-blocks.ts";
 
 /**
- * The maximum number of jobs or quarantined blocks listed in a report. Longer lists are truncated
- * to keep the report readable, but the counts always include every item.
+ * The maximum number of jobs or quarantined (missing or corrupt) blocks listed in a report. Longer
+ * lists are truncated to keep the report readable, but the counts always include every item.
  */
 const MAX_ITEMS = 100;
 const MAX_TENANTS = 1_000;
@@ -19,7 +19,7 @@ const MAX_TENANTS = 1_000;
 export interface CompactionReport {
   /** The leader's wall clock at the last command. */
   readonly logTimeMs: number;
-  /** A report for each kind that has blocks, in the order of `compareKinds`. */
+  /** A report for each kind of block in the index, in the order of `compareKinds`. */
   readonly levels: readonly LevelReport[];
   readonly jobs: readonly Job[];
   readonly jobCount: number;
@@ -53,6 +53,7 @@ export interface QuarantinedBlock {
   readonly sinceMs: number;
 }
 
+/** A tombstone records an object that has left the index, and is to be removed from the bucket. */
 export interface TombstoneReport {
   /** The number of tombstones whose objects have yet to be removed from the bucket. */
   readonly storedCount: number;

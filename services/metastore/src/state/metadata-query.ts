@@ -22,7 +22,7 @@ const DATASET_BYTES = 1200;
 /** The limit for a list of label sets, in which each set counts with its text and `SET_BYTES`. */
 const MAX_LIST_BYTES = 128 * 2 ** 20;
 const SET_BYTES = 256;
-/** A rollup (a downsampled copy) has no deleted rows: a deletion drops the whole rollup. */
+/** No deletions apply to a rollup (a downsampled copy), because a deletion drops it entirely. */
 const ROLLUP_SCOPES = new DescriptorScopes([]);
 
 /** A condition on one label. */
@@ -159,7 +159,10 @@ function* servingRollups(
   return serving;
 }
 
-/** Tells whether the ascending spans in `served` cover the part of the data within `range`. */
+/**
+ * Tells whether rollups replace all of the data that lies within `range`. `served` has the time
+ * spans in which they do, in ascending order.
+ */
 function isServed(
   { minTimeMs, maxTimeMs }: { minTimeMs: number; maxTimeMs: number },
   served: readonly SearchRange[] | undefined,
@@ -348,6 +351,7 @@ function nameOf(label: TypeLabels[number]): string {
 /** Returns the value that a label of a profile type has in a service, if the index stores it. */
 function valueIn(labels: TypeLabels, service: string, name: string): string | undefined {
   const label = labels.find((each) => nameOf(each) === name);
+  // A label that is stored as only its name has the service's name as its value.
   return typeof label === "string" ? service : label?.value;
 }
 

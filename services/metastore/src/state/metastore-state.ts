@@ -184,6 +184,7 @@ export class MetastoreState {
   }
 
   #addBlock(block: NewBlock, { forgottenCount, isRestored }: AddBlocks): RejectionReason | undefined {
+    // The block may have been removed, and its tombstone forgotten, since the leader looked for it.
     if (this.compaction.tombstones.watermarks.covers(block, forgottenCount)) return STALE_LOOKUP;
     return this.compaction.addBlock(block, this.now, isRestored);
   }

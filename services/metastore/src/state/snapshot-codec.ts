@@ -45,7 +45,9 @@ const FRAME_BYTES = 128 * 1024;
 const FRAME = {
   /** Holds the format, and the last command's log time (time with a leader) and wall-clock time. */
   head: 1,
-  /** Starts six hours of the index. Its blocks (`rows`) and tenants' `lastIngest` times follow. */
+  /**
+   * Starts a partition (six hours of the index). Its blocks (`rows`) and `lastIngest` times follow.
+   */
   partition: 3,
   lastIngest: 7,
   rows: 8,

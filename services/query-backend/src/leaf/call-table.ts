@@ -18,7 +18,10 @@ export interface Frames {
   readonly strings: StringColumn;
   readonly name: Uint32Array;
   readonly file: Uint32Array;
-  /** Has a 1 for each frame that is named after its address. It may end after the last of these. */
+  /**
+   * Has a 1 for each frame that is named after its address. The array may be shorter than `name`,
+   * and missing entries count as 0.
+   */
   readonly isAddress: Uint32Array;
 }
 
@@ -64,7 +67,7 @@ export class CallTable {
   /**
    * Adds all stack traces, and returns the node of each.
    *
-   * @param isWanted - has a 0 for each stack trace to leave out, and for all that lie below it.
+   * @param isWanted - has a 0 for each stack trace to leave out, and for all that extend it.
    */
   merge(symbols: Symbols, isWanted?: Uint8Array): Uint32Array {
     return mergeStacks(symbols, this.#framesOf(symbols), this.#nodes, isWanted);

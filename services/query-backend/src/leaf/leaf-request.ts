@@ -38,8 +38,7 @@ export function selectorOf({ value }: LeafQuery): SampleSelector | undefined {
   return "selector" in value ? value.selector : undefined;
 }
 
-/* A query for span, trace or profile IDs reads only the pages of samples that may have them. */
-
+/** A query for span, trace or profile IDs reads only the pages of samples that may have them. */
 export interface IdLookup {
   /** A sample only matters if it has an ID from each of these lists. */
   readonly lists: readonly (readonly Uint8Array[])[];
@@ -51,6 +50,10 @@ export interface IdLookup {
   readonly otherwise: "nothing" | "series" | "rows";
 }
 
+/**
+ * Returns undefined if the query cannot skip pages by ID. `needsCalls` says whether it looks at the
+ * functions in the stacks of the samples.
+ */
 export function idLookupOf(query: LeafQuery, needsCalls: boolean): IdLookup | undefined {
   if (query.case === "heatmap" && query.value.spans) return { lists: [[ANY_SPAN]], otherwise: "nothing" };
   const { spanIds = [], traceIds = [], profileIds = [] } = selectorOf(query) ?? {};

@@ -13,7 +13,10 @@ import type { IdLookup } from "./leaf-request.ts";
  */
 export interface Needs {
   readonly rows?: boolean;
-  /** Whether the query is a chart that needs only the totals of rows, and prorates them itself. */
+  /**
+   * Whether the query is a chart that needs only the totals of rows, and itself prorates them
+   * (counts each by the share of its interval that lies in the range).
+   */
   readonly onlyTotals?: boolean;
   /** Returns a subset of the selected rows. It is called before any samples are read. */
   readonly chooseRows?: ((rows: RowColumns, selected: Uint32Array) => Uint32Array) | undefined;
@@ -23,7 +26,10 @@ export interface Needs {
   readonly samples?: boolean;
   /** Whether the query needs `Selection.calls`. */
   readonly calls?: boolean;
-  /** Whether a dataset too large for the shared table may have `stacks` in place of `calls`. */
+  /**
+   * Whether the query accepts `Selection.stacks` in place of `Selection.calls` from a dataset that
+   * is too large for the table of calls that the thread's datasets share.
+   */
   readonly buildsOwnCalls?: boolean;
   /** Whether the query only tests stacks for functions, so equal stacks need not be merged. */
   readonly onlyMatchesStacks?: boolean;
@@ -42,7 +48,7 @@ export interface IndexedStacks<View> {
   readonly isShared: boolean;
   /** The entry of each stack trace. */
   readonly numberOf: Uint32Array;
-  /** Whether each stack trace is the entry with the same number. */
+  /** Whether `numberOf[i]` is `i` for every stack trace, so that the lookup can be skipped. */
   readonly isAsStored?: true;
 }
 

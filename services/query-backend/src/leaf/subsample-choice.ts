@@ -6,7 +6,7 @@ import type { LeafRequest } from "./leaf-request.ts";
 export interface Sampling {
   /**
    * A stored subset of the dataset's samples, narrowed to the selected profile types. Without a
-   * subsample, all samples are read and downsampled.
+   * subsample, all samples are read, and a subset is drawn from them.
    */
   readonly subsample: Subsample | undefined;
   /** The most that one retained sample stands for, in the unit of the values. */
@@ -15,14 +15,15 @@ export interface Sampling {
 
 /**
  * The errors of a subsample's rows largely cancel out if all rows are read. They do so less if the
- * range covers only part of the dataset, so we divide its limit on the sampling interval by this
- * factor. See docs/internals/long-ranges.md#subsamples.
+ * range covers only part of the dataset, so we then divide the largest allowed sampling interval by
+ * this factor. See docs/internals/long-ranges.md#subsamples.
  */
 const PARTIAL_READ_DIVISOR = 3;
 /**
- * A dataset without a suitable subsample is downsampled while it is read, with the limit divided by
- * this factor. Each row is drawn by itself then, so nothing balances their errors. More samples
- * make up for that, and cost little once all samples have been decoded.
+ * If a dataset has no suitable subsample, we draw one while reading it, with the largest allowed
+ * sampling interval divided by this factor. Each row's samples are drawn independently then, so
+ * nothing balances the rows' errors. More samples make up for that, and cost little once all
+ * samples have been decoded.
  */
 const ON_THE_FLY_DIVISOR = 16;
 

@@ -3,7 +3,10 @@ import { SAMPLING_INTERVALS } from "@hearth/block";
 import { DryRunReportSchema } from "@hearth/proto/hearth/query/v1";
 import type { Accumulator } from "../leaf/sum/accumulator.ts";
 
-/** Predicts the CPU time of an exact read and of each coarser one. See `DryRunReport`. */
+/**
+ * Predicts the CPU time of reading all samples, and of reading only a subsample at each of the
+ * `SAMPLING_INTERVALS`. See `DryRunReport`.
+ */
 export function dryRunAccumulator(): Accumulator {
   const dryRun = create(DryRunReportSchema, { firstMs: Infinity, lastMs: -Infinity });
   const costsMs = (dryRun.costsMs = SAMPLING_INTERVALS.map(() => 0));

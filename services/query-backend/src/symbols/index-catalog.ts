@@ -11,12 +11,13 @@ import {
 } from "@hearth/tenant-store/debug-files";
 import type { SectionCache } from "../leaf/fetch/section-cache.ts";
 
-/** For how long an upload, a new index or a deletion can go unnoticed. */
+/** For how long the upload, indexing or deletion of a debug file can go unnoticed. */
 export const FRESH_MS = 3_000;
-/** Pages are small, so we fetch an index in pieces of this size. */
+/** The pages of an index are small, so we fetch it in larger chunks of this size. */
 const CHUNK_BYTES = 256 << 10;
 /** Index pages are cached with this compaction level, so that they expire like a block's data. */
 const LEVEL = 1;
+/** Rough memory sizes for the cache's budget: of a small object, and of one build ID. */
 const STATE_BYTES = 512;
 const BUILD_ID_BYTES = 128;
 

@@ -14,7 +14,7 @@ import { noteIndex } from "./symbolization-usage.ts";
 export interface LeafSymbolizerSettings {
   /** The tenants that want names, with their limits on the unnamed locations of a dataset. */
   readonly maxLocations: ReadonlyMap<string, number>;
-  /** When tenants were deleted. Their earlier files name nothing, although they may still exist. */
+  /** When tenants were deleted. We ignore their earlier debug files, which may still exist. */
   readonly deletedMs: ReadonlyMap<string, number>;
   /** The longest wait for the bucket. After one such wait, the leaf stops asking. */
   readonly timeoutMs: number;
@@ -27,7 +27,7 @@ const INDEXING_WAIT_MS = 1_000;
 const NEW_UPLOAD_MS = 10_000;
 const INDEXING_POLL_MS = 100;
 const CONCURRENT_LOOKUPS = 16;
-const KEPT = "some native frames show addresses";
+const WARNING_PREFIX = "some native frames show addresses";
 
 /**
  * Names native frames for one leaf (a backend's share of a query) from the indexes of uploaded
@@ -74,7 +74,7 @@ export class LeafSymbolizer implements Symbolizer {
     const isLimit = error instanceof ResourceExhaustedError;
     this.#usage[isLimit ? "limitErrors" : "readErrors"]++;
     this.warnings.add(
-      `${KEPT}: ${isLimit ? error.message : "their debug information cannot be read right now"}`,
+      `${WARNING_PREFIX}: ${isLimit ? error.message : "their debug information cannot be read right now"}`,
     );
   }
 
@@ -114,7 +114,7 @@ export class LeafSymbolizer implements Symbolizer {
     while (found.state === "indexing") {
       this.#waitUntilMs ??= clock.monotonicMs() + INDEXING_WAIT_MS;
       if (clock.monotonicMs() >= this.#waitUntilMs || clock.nowMs() - found.uploadedUnixMs > NEW_UPLOAD_MS) {
-        this.warnings.add(`${KEPT}: their debug information is still being indexed`);
+        this.warnings.add(`${WARNING_PREFIX}: their debug information is still being indexed`);
         return undefined;
       }
       await clock.sleep(INDEXING_POLL_MS, signal);
@@ -122,7 +122,7 @@ export class LeafSymbolizer implements Symbolizer {
     }
     if (found.state === "failed")
       this.warnings.add(
-        `${KEPT}: their debug information is unusable, and ListUnsymbolizedBinaries tells why`,
+        `${WARNING_PREFIX}: their debug information is unusable, and ListUnsymbolizedBinaries tells why`,
       );
     return found.state === "missing" || !found.index ? undefined : { ...location, ...found.index };
   }

@@ -11,7 +11,10 @@ export function noteIndex({ indexes }: SymbolizationUsage, build: string, indexI
     indexes[build] = joinIndexIds(indexes[build], indexId);
 }
 
-/** Adds up the usage of the threads that shared a leaf. Returns undefined if none had any. */
+/**
+ * Adds up the symbolization work of the threads that shared a leaf (one backend's part of a query).
+ * Returns undefined if none had any.
+ */
 export function joinSymbolizationUsage(
   parts: readonly (SymbolizationUsage | undefined)[],
 ): SymbolizationUsage | undefined {

@@ -32,7 +32,7 @@ interface SentBlock {
   isForgotten: boolean;
 }
 
-/** The number of sweeps that unused metadata survives. Segments are soon merged away. */
+/** The number of calls of `sweep` that unused metadata survives. Segments are soon merged away. */
 const IDLE_SWEEPS = { segment: 4, block: 40 };
 
 /** Runs on the main thread, and tracks which block metadata one worker thread has been sent. */
@@ -61,6 +61,7 @@ export class BlockSender {
     const numbers = Uint32Array.from(blocks, (block) => {
       const known = this.#byIdentity.get(block);
       const sent = known && !known.isForgotten ? known : this.#sentAs(block, unknown);
+      // Level 0 is a segment: a block that has not been compacted yet.
       sent.sweepsLeft = block.level === 0 ? IDLE_SWEEPS.segment : IDLE_SWEEPS.block;
       return sent.number;
     });
@@ -140,7 +141,7 @@ export class BlockReceiver {
 
 /**
  * Returns a key that identifies a block and its selected datasets. The key ignores label sets,
- * because they are not needed to execute a leaf.
+ * because they are not needed to execute a leaf (one backend's share of a query).
  */
 function nameOf({ id, datasets }: WireBlockMeta): string {
   return `${id}/${datasets.map(({ offset }) => offset).join()}`;

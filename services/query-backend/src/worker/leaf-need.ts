@@ -1,9 +1,9 @@
 /*
  * Predicts the peak memory of a leaf (one backend's share of a query) from the metadata of its
- * datasets. A short leaf takes about as much as they do once they are decoded. A long one reads a
- * dataset at a time, so it takes the largest of them, its running sums, and the garbage that
- * accumulates until V8 collects it. The numbers were measured; `pyroscope_task_memory_ratio` shows
- * how accurate they are.
+ * datasets. A short leaf, with little data, takes about as much as all its decoded datasets. A long
+ * one reads a dataset at a time, so it takes the largest of them, its running sums, and the garbage
+ * that accumulates until V8 collects it. The numbers were measured; the metric
+ * `pyroscope_task_memory_ratio` shows how accurate they are.
  */
 import { kindOfLevel } from "@hearth/block";
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
@@ -30,7 +30,7 @@ const SUBSAMPLE_BYTES = 48 * MIB;
 const GARBAGE_BYTES = { labels: 40 * MIB, rows: 80 * MIB, stacks: 80 * MIB };
 /** Datasets have many stacks in common, so the running sums grow by only this share of each. */
 const RUNNING_SUMS_SHARE = { samples: 1 / 6, subsamples: 1 / 96 };
-/** The memory per node of the result, including the further nodes that a sketch keeps. */
+/** The memory per node of a resulting tree, including the extra nodes that a backend keeps. */
 const RESULT_NODE_BYTES = 300;
 /** Datasets repeat labels and symbols, so all but the largest count with only this share. */
 const FURTHER_SHARE = 1 / 2;

@@ -19,7 +19,10 @@ export interface LeafCall {
 export interface LeafReply {
   /** An encoded `InvokeResponse`. */
   readonly response: Uint8Array;
-  /** The size of the thread's shared table, on which the memory of its next leaf depends. */
+  /**
+   * The number of stacks in the symbol table that the thread's queries share. It is used to predict
+   * the memory of the thread's next leaf.
+   */
   readonly sharedStackCount: number;
 }
 
@@ -41,6 +44,8 @@ export interface QueryWorkerSettings {
   readonly budget: SharedBudget;
   /** The thread's place in `budget`. */
   readonly threadIndex: number;
+  /** The memory for which the thread sizes its tables. */
   readonly workingBytes: number;
+  /** How long a query waits for the bucket when it reads debug information. */
   readonly resolveTimeoutMs: number;
 }

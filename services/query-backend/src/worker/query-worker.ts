@@ -121,7 +121,8 @@ async function handleLeaf(
   const result = await executeLeaf({ ...leaf, blocks }, leafDeps, signal);
   reportProgress();
   const response = { ...result, warnings: [...symbolizer.warnings], symbolization: symbolizer.usage };
-  // The leaf's running sums have just become garbage. For a fleet, they can take 100 MB.
+  // The leaf's running sums have just become garbage. For a query over all services, they can take
+  // 100 MB.
   if (!isSmall) collectBefore(RESPONSE_COPIES * sizeOf(response));
   if (key) keepResponse(key, response);
   const bytes = toBinary(InvokeResponseSchema, response);
@@ -144,16 +145,17 @@ function blockOpener(fairnessKey: string): LeafDeps["openBlock"] {
 }
 
 /**
- * Sorting or searching the list of functions asks the backends the same again, and the totals by
- * service are most of its cost. Likewise, the queries of a UI page all search for the same
- * duplicate eBPF profiles. So we cache those responses. Returns undefined for all others.
+ * Sorting or searching the list of functions sends the backends the same query again, and the
+ * totals by service are most of its cost. Likewise, the queries of a UI page all search for the
+ * same duplicate eBPF profiles. So we cache those responses. Returns undefined for all others.
  */
 function responseKeyOf(request: InvokeRequest, blockNumbers: Uint32Array): string | undefined {
   const isRepeated = request.queries.every(({ query }) =>
     query.case === "usage" ? query.value.asRecordings : query.case === "tree" && query.value.byService,
   );
   if (!isRepeated) return undefined;
-  // The key omits `nowMs`: it only affects unfinished profiles, and sorting must not change a list.
+  // The key omits `nowMs`: it only affects unfinished profiles, and a list's values must not change
+  // when the user merely sorts it.
   const proration = request.proration && { ...request.proration, nowMs: 0 };
   const rest = toBinary(InvokeRequestSchema, { ...request, blocks: [], ...(proration && { proration }) });
   return `response/${hash("sha256", rest)}/${hash("sha256", blockNumbers)}`;

@@ -39,7 +39,7 @@ export interface QueryWorkersSettings {
   readonly startCostBytes?: number;
 }
 
-/** A `WorkerCall` before its block metadata is packed for a particular thread. */
+/** A `WorkerCall` that still has all block metadata, including what its thread already knows. */
 type Request = UnpackedLeaf | { readonly type: "sweep" } | PoolCall;
 
 interface UnpackedLeaf extends Pick<LeafCall, "type" | "isSmall"> {
@@ -60,9 +60,15 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
   readonly #budget: CacheBudget;
   readonly #tasks: TaskGroup;
   readonly #workingBytes: number;
-  /** Each reply says how many stacks its thread shares. We keep the latest count of each thread. */
+  /**
+   * The size of each thread's table of stack traces, which its queries share, as of its latest
+   * reply. We need it to estimate the memory for the thread's next leaf.
+   */
   readonly #sharedStackCounts = new Map<number, number>();
-  /** A tenant's long leaves in one thread would take more memory together, and end no sooner. */
+  /**
+   * Runs a tenant's large leaves one at a time in each thread. Together, they would take more
+   * memory and end no sooner.
+   */
   readonly #longLeaves = new KeyedSemaphore({ perKey: 1, total: Infinity });
 
   constructor(

@@ -126,7 +126,10 @@ export function readsStacks({ query }: Query): boolean {
   );
 }
 
-/** Only plain sums are split. Limits, lists and guessing a service's own code need a whole leaf. */
+/**
+ * Only plain sums are split. A query needs the whole leaf if it applies a limit, returns a list, or
+ * must guess which functions are a service's own code rather than libraries.
+ */
 function maySplit({ query }: Query): boolean {
   if (query.case === "tree") return query.value.byService || !query.value.totals?.forRanking;
   return query.case === "pprof" || (query.case === "timeSeries" && query.value.maxSeries === 0);

@@ -9,7 +9,10 @@ const TABLES_SHARE = 1 / 2;
 /** The share of a thread's limit that block metadata may take. The main thread enforces it. */
 export const METADATA_SHARE = 1 / 4;
 
-/** Everything that a query thread keeps between queries. Sections take the memory that is left. */
+/**
+ * Everything that a query thread keeps between queries: symbol and call tables that datasets share,
+ * block metadata, and sections of blocks. The sections get the memory that the others leave.
+ */
 export class ThreadCaches {
   readonly sections: SectionCache;
   readonly tables: SharedTables;
@@ -25,8 +28,8 @@ export class ThreadCaches {
   }
 
   /**
-   * Shrinks the caches to the thread's current limit. Call it when a leaf has ended, because
-   * dropping a table frees nothing while the leaf uses it.
+   * Shrinks the caches to the thread's current limit. Call it when a leaf (the backend's part of a
+   * query) has ended, because dropping a table frees nothing while the leaf uses it.
    */
   fit(): void {
     this.tables.shrinkTo(this.#budget.limitOf(this.#threadIndex) * TABLES_SHARE);
@@ -54,8 +57,8 @@ const WAKE_WORD = 0;
 const LIMIT_WORD = 1;
 const FIRST_THREAD_WORD = 2;
 /**
- * The caches keep this much even if running work needs the memory. It holds the small entries of
- * new data, and reading those again for every query would take more memory than keeping them.
+ * The caches keep this share of their budget even if running queries need the memory. It holds the
+ * small entries of new data, and rereading those for every query would take more memory.
  */
 const KEPT_SHARE = 1 / 8;
 /** Sizes are stored in this unit, so that they fit into 32 bits. */

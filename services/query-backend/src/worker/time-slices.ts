@@ -26,8 +26,8 @@ export class TimeSlices {
   #lastStepMs = 0;
   #isDispatching = false;
   /**
-   * The fairness key last reported to the thread's watchdog. A repeat would reset its count of
-   * input.
+   * The fairness key last passed to `beginWork`. Passing it again would reset the input bytes that
+   * the thread's watchdog has counted, which allow a step more time.
    */
   #announced: string | undefined;
   #pause: Promise<unknown> | undefined;
@@ -75,9 +75,10 @@ export class TimeSlices {
   }
 
   /**
-   * A step cannot be interrupted. If another tenant's step of 200 ms followed each of a small
-   * query's 50 reads, that query would take 10 s. So a tenant that has had far more time waits a
-   * moment for such reads.
+   * Tells whether to keep the thread idle for a moment, because the current tenant may be about to
+   * finish a read, and all waiting tenants have had more CPU time. A step cannot be interrupted, so
+   * if another tenant's step of 200 ms followed each of a small query's 50 reads, that query would
+   * take 10 s.
    */
   #expectsQuickRead(): boolean {
     if (this.#fairnessKey === undefined || this.#sliceStartMs >= this.#lastStepMs + QUICK_READ_MS)

@@ -141,6 +141,7 @@ export class AsyncQueries implements AsyncDisposable {
     await this.#tasks.stop();
   }
 
+  /** Returns whether profiles that the query covers were deleted after it was submitted. */
   async #isOutdated(sources: QuerySources, signal: AbortSignal): Promise<boolean> {
     const later = this.#deps.tenantDeletions.after(sources.lastDeletion, sources.tenants, signal);
     for await (const deletion of later) if (isOutdatedBy(sources, deletion)) return true;
@@ -175,8 +176,9 @@ export class AsyncQueries implements AsyncDisposable {
   }
 
   /**
-   * Runs an attempt if `claim` succeeds. The attempt already counts against the limits while the
-   * claim is in progress, so that concurrent submissions cannot exceed them.
+   * Runs an attempt if `claim`, which takes the query's lease in the bucket, returns true. The
+   * attempt already counts against the limits in the meantime, so that concurrent submissions
+   * cannot exceed them.
    */
   async #launch(attempt: Attempt, claim: () => Promise<boolean>): Promise<void> {
     const forget = (): boolean => this.#running.delete(attempt);
@@ -197,7 +199,8 @@ export class AsyncQueries implements AsyncDisposable {
     try {
       const result = await runQuery(this.#frontend, { id, request, tenants: folder.tenants }, stop);
       await folder.putResult(id, result, stop);
-      // The metastore may have removed this query's objects before the result was written.
+      // After a deletion of profiles that the query covers, the metastore may have removed the
+      // query's objects before we wrote the result. So we have to remove that ourselves.
       if (await this.#isOutdated(sources, stop))
         for (const query of await folder.list(id, stop)) await folder.remove(query, stop);
     } catch (error) {

@@ -79,7 +79,8 @@ export class QueryFolder {
   /** A query without recorded sources may contain anything that its tenants had at submission. */
   async getSources({ id, submittedMs }: StoredQuery, signal: AbortSignal): Promise<QuerySources> {
     const stored = await readSources(this.#bucket, this.#key(id, SOURCES_NAME), signal);
-    // A deletion's number is never less than its time.
+    // Deletions are numbered in ascending order, and a number is never less than the deletion's
+    // time in milliseconds. So no deletion requested after the query has a lower number.
     const lastDeletion = Math.floor(submittedMs);
     return stored ?? { tenants: [...this.tenants], lastDeletion, startMs: 0, endMs: Infinity, labels: [] };
   }

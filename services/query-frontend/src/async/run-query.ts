@@ -18,7 +18,7 @@ import type { QueryResult } from "./query-folder.ts";
 
 const MAX_RESULT_BYTES = 16 * 2 ** 20;
 
-/** Runs a stored request. Operational errors become part of the result. */
+/** Runs the stored request of an asynchronous query. Expected errors become part of the result. */
 export async function runQuery(
   frontend: QueryFrontend,
   { id, request, tenants }: { id: string; request: Uint8Array; tenants: readonly string[] },
@@ -29,7 +29,8 @@ export async function runQuery(
     tenants,
     signal,
     warnings,
-    // The result is always exact, so it needs the longer time limit of exact queries.
+    // The result is never estimated from a subset of the samples, so it needs the longer time limit
+    // of exact queries.
     clientQuery: new ClientQuery(new Headers({ "X-Hearth-Exact": "true" }), frontend.clock),
     acceptsUtf8LabelNames: true,
     responseForm: { type: "binary" },

@@ -37,7 +37,9 @@ export function selectWithAsync(queries: AsyncQueries | undefined): typeof selec
     if (id === "") {
       // Reject invalid requests at once. The node limit depends on the format and is checked later.
       const { matchers = [] } = treeQuery(frontend, { ...request, maxNodes: 1n }, call) ?? {};
-      // The profile type is left out, because a query may also read a type under its other name.
+      // We store the query's range and labels, so that a deletion can tell whether it affects the
+      // result. Internal labels such as the profile type are left out, because a query may also
+      // read profiles that are stored under another name for the same type.
       const labels = matchers
         .filter(({ name, type }) => type === MatchType.EQUAL && !name?.startsWith("__"))
         .map(({ name = "", value = "" }) => ({ name, value }));
@@ -58,7 +60,10 @@ export function selectWithAsync(queries: AsyncQueries | undefined): typeof selec
   };
 }
 
-/** Widens the range to full hours, because a sum of old profiles may reach beyond the range. */
+/**
+ * Widens the range to full hours. Old profiles may be stored as hourly sums, so a result can
+ * include profiles from just outside the range.
+ */
 function readRange({ start, end }: SelectMergeStacktracesRequest): { startMs: number; endMs: number } {
   return {
     startMs: Math.floor(Number(start) / HOUR_MS) * HOUR_MS,

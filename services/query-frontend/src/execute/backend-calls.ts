@@ -47,6 +47,7 @@ export interface QueryExecutorSettings extends PlanBounds {
   readonly maxConcurrentReads: number;
   /** How long a query may run before it is canceled. */
   readonly timeoutMs: number;
+  /** Like `timeoutMs`, for a query that must not be estimated. */
   readonly exactTimeoutMs: number;
   /** Maximum number of queries that one tenant runs concurrently. */
   readonly maxConcurrentQueries: number;
@@ -82,14 +83,17 @@ export interface QueryExecutorDeps {
 }
 
 export interface AttemptContext extends QueryContext {
-  /** Counts the metadata of the query for as long as the attempt runs. */
+  /** Reserves memory for the query's block metadata for as long as the attempt runs. */
   readonly metadataMemory?: MemoryReservation;
   /** A retry leaves out the blocks whose objects are still missing. */
   readonly isRetry: boolean;
   readonly unusableRollups: readonly string[];
 }
 
-/** Sends the leaves of a plan to the backends for one attempt, and accounts for their responses. */
+/**
+ * Sends the leaves of a plan (the parts that one backend call each reads) to the backends for one
+ * attempt at a query, and accounts for their responses.
+ */
 export class BackendCalls {
   /** When tenants were deleted. The metastore reports that together with the blocks. */
   readonly tenantsDeletedMs = new Map<string, bigint>();
@@ -138,7 +142,11 @@ export class BackendCalls {
     }
   }
 
-  /** @param earlier - the indexes of debug files that earlier reads have used. It is updated. */
+  /**
+   * Throws `DebugInfoChanged` if two reads symbolized a binary differently. A retry only warns.
+   *
+   * @param earlier - the ID of the debug index that earlier reads used per binary. It is updated.
+   */
   checkSymbolization(responses: readonly InvokeResponse[], earlier: Map<string, string>): void {
     const indexes = responses.flatMap(({ symbolization }) => Object.entries(symbolization?.indexes ?? {}));
     if (

@@ -18,7 +18,7 @@ const CACHE_BYTES = 32 * 2 ** 20;
 const MAX_STRINGS_BYTES = 2 * 2 ** 20;
 /** The memory for one query's lists of the strings in each block. */
 const BLOCK_LISTS_BYTES = 512 * 2 ** 10;
-/** The most strings that one report may add. Numbering more would block the main thread. */
+/** The most strings that one backend report may add. Interning more would block the main thread. */
 const MAX_STRINGS = 8192;
 
 export type LabelQuery =
@@ -102,6 +102,7 @@ class CachedLabels {
     const numbers = Uint32Array.from(strings, (string) => this.#numberOf(string));
     this.#onAdded(this.#stringsBytes);
     if (byBlock.length === 0) return numbers;
+    // For each block, `byBlock` has a count, followed by that many indexes into `strings`.
     let at = 0;
     for (const [position, { datasetsKey }] of blocks.entries()) {
       const count = byBlock[at] ?? 0;

@@ -20,7 +20,7 @@ export interface OmittedBlock {
 
 /**
  * Collects the datasets that the backends could not read and groups them by block. Each block is
- * listed once, even if several leaves tried to read it.
+ * listed once, even if several leaves (the parts of a query that go to backends) tried to read it.
  *
  * @throws {DataLossError} if a backend reports a dataset that it was not asked to read.
  */

@@ -30,9 +30,15 @@ export interface OverlapDeps {
   ) => Promise<Report[]>;
 }
 
-/** A short range may fall between two profiles of the other source, so we look a little further. */
+/**
+ * A short range may fall between two profiles of an SDK or the scraper, so we look a little
+ * further.
+ */
 const SEARCH_MARGIN_MS = 60_000;
-/** A longer search begins at a whole hour, because hourly sums cost less than single profiles. */
+/**
+ * A longer search begins at a whole hour, because the stored sums by hour cost less to read than
+ * single profiles.
+ */
 const LONG_SEARCH_MS = 3 * HOUR_MS;
 /** The Node.js SDK has a period type of its own, so CPU time is more than one profile type. */
 const CPU_TIME: Matcher = {
@@ -41,7 +47,10 @@ const CPU_TIME: Matcher = {
   value: "process_cpu:cpu:nanoseconds:.*",
 };
 
-/** Finds the selected eBPF profiles that other selected profiles duplicate. It reads no samples. */
+/**
+ * Finds overlaps: the selected eBPF profiles of programs that an SDK or the scraper (the
+ * "preferred" source) has recorded too, in profiles that are also selected. It reads no samples.
+ */
 export async function fetchOverlaps(
   { tenants, range, matchers, allowedDownsampling }: Selection,
   context: QueryContext,
@@ -58,8 +67,8 @@ export async function fetchOverlaps(
     ],
     sections: TIME_SERIES_SECTIONS,
     wholeSums: true,
-    // Sums by minute lack pod labels, so allow only sums by hour. Leave most of the budget to the
-    // query itself.
+    // Sums by minute lack pod labels, so allow only sums by hour. Leave most of the time budget to
+    // the query itself.
     allowedDownsampling: allowedDownsampling && {
       reads: "totals",
       hours: true,
@@ -76,7 +85,7 @@ export async function fetchOverlaps(
     const reports = await read(scope, { case: "usage", value: { stepMs, groupBy, asRecordings: true } });
     return reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : []));
   };
-  // The metastore knows if there is no other source, so this usually reads nothing.
+  // The metastore's index shows if there are only eBPF profiles, so this usually reads no block.
   const preferred = await usageOf("preferred");
   if (preferred.length === 0) return [];
   return merger.overlaps({ preferred, ebpf: await usageOf("ebpf") }, { ...context, tenants });

@@ -34,6 +34,7 @@ import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } fr
 /** Runs queries over a fixed set of blocks. */
 export interface PlanReader {
   readonly leafCount: number;
+  /** Whether the plan reads only some of the samples, so that its result is an estimate. */
   readonly isEstimate: boolean;
   /** After a read, the total and the sampling interval of each leaf (one backend's share). */
   readonly estimates: readonly LeafEstimate[];
@@ -76,7 +77,8 @@ export class QueryAttempt {
   }
 
   async affordableStart(scope: QueryScope, budgetMs: number): Promise<number> {
-    // Rollups state how many rows their source blocks have, in far less metadata.
+    // Rollups (downsampled copies of a period) state how many rows their source blocks have, in far
+    // less metadata than those blocks.
     const window = rollupWindowOf({ ...scope, allowedDownsampling: { reads: "totals", hours: true } });
     const { blocks } = await this.#findBlocks(scope, window);
     return this.#inTimeSlices(affordableStart(blocks, scope, budgetMs));
@@ -267,7 +269,10 @@ export class QueryAttempt {
     return new TimeSlicer(this.#deps.clock).finish(steps, this.signal);
   }
 
-  /** Returns a function that finds blocks, and hides their duplicate eBPF profiles if asked to. */
+  /**
+   * Returns a function that finds blocks. If the context has `sources`, it hides the eBPF profiles
+   * of programs that another source, such as an SDK, has recorded too.
+   */
   #preferredFinder(whole: QueryScope): PlannerDeps["findBlocks"] {
     const { sources } = this.#context;
     const known = sources?.overlaps ?? new Map<string, Overlap[]>();

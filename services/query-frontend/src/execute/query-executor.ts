@@ -21,7 +21,10 @@ import {
 import { LabelCache, type LabelQuery } from "./label-cache.ts";
 import { type PlanReader, QueryAttempt } from "./query-attempt.ts";
 
-/** A timeout after this share of our limit counts as ours: a backend may notice it first. */
+/**
+ * A timeout is blamed on our time limit if this share of the limit has passed. It is below 1,
+ * because a backend may notice the deadline before we do.
+ */
 const LIMIT_REACHED_SHARE = 0.95;
 
 type TenantContext = QueryContext & Pick<QueryScope, "tenants">;
@@ -79,8 +82,8 @@ export class QueryExecutor {
   /**
    * Like {@link run}, for work that takes several reads. All reads of a scope see the same
    * profiles, whatever is pushed or compacted meanwhile. They share one time limit, and a retry
-   * repeats all. Only a read can tell how much a filter by function leaves of an estimate's subset
-   * of the samples. If that is too little, `work` runs once more with finer plans.
+   * repeats all. A plan may estimate the result from a subset of the samples. If a filter by
+   * function turns out to match too few of those, `work` runs once more with a larger subset.
    *
    * @param scopes - a scope that is undefined has no blocks.
    */

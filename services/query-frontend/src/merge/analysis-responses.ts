@@ -52,6 +52,7 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
       return [method.analyzeProfile.output, analyzeFunctions(task.data, task.options)];
     case "comparison": {
       const { profileTypeId, options, selections } = task;
+      // If the aggregates cover only some of the profiles, `whole` has the sums of all of them.
       const whole = task.whole && decodeReduced(task.whole, options);
       const sides = decodeComparison(task);
       const version = sides.newVersion;

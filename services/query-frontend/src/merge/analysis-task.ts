@@ -19,6 +19,7 @@ type AnalysisInputs =
       /** The request's selections, which the finding repeats. */
       readonly selections: Record<"a" | "b", JsonValue>;
       readonly options: AnalysisOptions;
+      /** Asks for a verdict on the code, even if no version label tells the sides apart. */
       readonly isOtherCode: boolean;
     } & ComparisonInputs)
   | {
@@ -46,7 +47,9 @@ type AnalysisInputs =
   | {
       readonly type: "top-functions";
       readonly byType: ReadonlyMap<string, FunctionData>;
+      /** The name or path prefixes with which the tenant has marked functions as its own code. */
       readonly prefixes: readonly string[];
+      /** Whether eBPF profiles were left out because another source recorded the same program. */
       readonly omitsEbpf: boolean;
       readonly options: TopFunctionsOptions;
     }

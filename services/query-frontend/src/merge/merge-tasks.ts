@@ -33,7 +33,9 @@ interface MergeTask<Input> {
    * merging one byte of a flame graph. The default is `sizeBytes`, the total size of the buffers.
    */
   readonly cost?: (sizeBytes: number, input: Input) => number;
-  /** Estimates further work that only the content of the buffers reveals. It decodes them. */
+  /**
+   * Estimates the extra work of repeating names and stacks in the response. Decodes the buffers.
+   */
   readonly expansion?: (buffers: readonly Uint8Array[]) => number;
 }
 

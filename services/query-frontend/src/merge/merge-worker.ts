@@ -17,4 +17,5 @@ export const merge = workerTask(({ name, input, maxBytes }: MergeRequest) => {
   return transferring(merged, [merged.bytes.buffer]);
 });
 
+/** Runs {@link mergeRound}, which adds up the backends' call trees, on a worker thread. */
 export const round = workerTask(mergeRound);

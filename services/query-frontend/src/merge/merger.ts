@@ -171,12 +171,15 @@ export class Merger implements AsyncDisposable {
     return this.#runAnalysis("analyze", input, buffers, call);
   }
 
-  /** Finds out whether the backends' heaviest nodes determine the result, or we must ask again. */
+  /**
+   * Merges one round of a query in which the backends send only the heaviest nodes of their trees.
+   * Finds out whether those determine the result, or we must ask for another round.
+   */
   mergeRound(round: Round, call: MergeCall): Promise<RoundResult> {
     const buffers = round.sides.flat().flatMap(({ tree, bounds }) => [tree, bounds]);
     const pool = sizeOf(buffers) <= SHORT_MERGE_BYTES ? this.#shortPool : this.#pool;
-    return this.#analyze(buffers, call, (signal, share) =>
-      pool.run("round", round, ownBuffers(buffers), signal, share),
+    return this.#analyze(buffers, call, (signal, fairnessKey) =>
+      pool.run("round", round, ownBuffers(buffers), signal, fairnessKey),
     );
   }
 
@@ -196,8 +199,8 @@ export class Merger implements AsyncDisposable {
   /** Detects changes in services' totals. These are copied, because a call may use them again. */
   detectChanges(task: DetectionTask, call: MergeCall): Promise<DetectionResult> {
     const input = { task, maxBytes: this.#settings.maxResponseBytes };
-    return this.#analyze(task.usage.reports, call, (signal, share) =>
-      this.#analysisPool.run("detect", input, [], signal, share),
+    return this.#analyze(task.usage.reports, call, (signal, fairnessKey) =>
+      this.#analysisPool.run("detect", input, [], signal, fairnessKey),
     );
   }
 
@@ -253,7 +256,7 @@ export class Merger implements AsyncDisposable {
   async #analyze<Result>(
     buffers: readonly Uint8Array[],
     call: MergeCall,
-    run: (signal: AbortSignal, share: ReturnType<typeof fairnessKeyOf>) => Promise<Result>,
+    run: (signal: AbortSignal, fairnessKey: ReturnType<typeof fairnessKeyOf>) => Promise<Result>,
   ): Promise<Result> {
     const { clock, metrics, partialResults } = this.#deps;
     const sizeBytes = sizeOf(buffers);
@@ -330,7 +333,10 @@ function ownBuffers(buffers: readonly Uint8Array[]): ArrayBuffer[] {
 
 type Task = PoolTask<typeof mergeTasks> | PoolTask<typeof analysisTasks>;
 
-/** The memory for the objects of a result, per byte of input. The node limit caps it. */
+/**
+ * The memory for the objects of a result, per byte of input. `perFlatByte` is for the tasks of
+ * {@link isFlat}. There is a maximum, because the number of nodes in a result is limited.
+ */
 const RESULT_OBJECTS = { perByte: 24, perFlatByte: 8, maxBytes: 24 * 2 ** 20 };
 
 /** Predicts the memory of a merge or an analysis from the size of its partial results. */

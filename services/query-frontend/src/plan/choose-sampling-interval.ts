@@ -17,19 +17,19 @@ export interface LeafDryRun extends Omit<DryRunReport, "$typeName"> {
 export interface SamplingIntervalChoice {
   readonly maxSamplingInterval: number;
   readonly costMs: number;
-  /** Whether it gives the accuracy that we aim for. */
+  /** Whether the interval retains as many samples as {@link wantedSamplesOf} asks for. */
   readonly isAccurate: boolean;
-  /** Whether it gives at least `minRetainedCount`. */
+  /** Whether the interval retains at least the query's `minRetainedCount` samples. */
   readonly isUsable: boolean;
 }
 
 /**
- * The number of retained samples that an estimate aims for. A function with 1% of a graph then has
- * 850, and an error of 2 / √850, or 7%. A point of a chart has an error of 10%.
+ * The number of retained samples that an estimate aims for. A function with 1% of a flame graph
+ * then has 850, and an error of 2 / √850, or 7%. A point of a chart has an error of 10%.
  */
 const WANTED_SAMPLES = { graph: 85_000, point: 420 };
 
-/** A query may take this many times its budget in order to reach that accuracy. */
+/** A query may take this many times its budget of CPU time to reach `WANTED_SAMPLES`. */
 export const MAX_BUDGET_FACTOR = 3;
 
 /** Whatever the budget, subsamples may cost this much if `minRetainedCount` needs them. */
@@ -42,7 +42,7 @@ export const EXTENDED_BUDGET_MS = 1_000;
  * docs/internals/long-ranges.md#the-budget has an example.
  *
  * @param matchedTotal - the smallest total after filters, if a first read has measured it. Until
- *   then, we assume a graph of all stacks, or the chart of a function with 1%.
+ *   then, we assume that a flame graph shows all stacks, and a chart a function with 1% of them.
  */
 export function chooseSamplingInterval(
   dryRuns: readonly LeafDryRun[],

@@ -13,7 +13,10 @@ import { type QueryScope, boundsOf, leafRange } from "./query-scope.ts";
 import { sum } from "./choose-sampling-interval.ts";
 
 export interface PlannedLeaf extends QueryLeaf<PlannedBlock> {
-  /** By how many entries of `SAMPLING_INTERVALS` this leaf is read more finely than the query. */
+  /**
+   * Lowers this leaf's sampling interval (the most that one subsampled value stands for) below the
+   * query's, by this many entries of `SAMPLING_INTERVALS`.
+   */
   readonly refinement?: number;
 }
 
@@ -38,7 +41,7 @@ const MIN_STEP_SHARE = 1 / 64;
 
 /**
  * The last profiles of an hour usually last at most this far into the next. If the range ends
- * within that time, the hour's sum cannot be prorated.
+ * within that time, we cannot tell how much of the hour's sum lies in the range.
  */
 const USUAL_REACH_MS = 2 * 60_000;
 
@@ -71,7 +74,9 @@ export function* layOutExact(
   return { leaves: leaves.filter((leaf) => hasTime(leaf, scope)), readBytes };
 }
 
-/** Plans a query that reads downsampled data. Any rollups must be those of its window. */
+/**
+ * Plans a query that reads downsampled data. Any rollups must be those for {@link rollupWindowOf}.
+ */
 export function* layOutDownsampled(
   found: readonly PlannedBlock[],
   scope: QueryScope,
@@ -110,7 +115,10 @@ export function* layOutDownsampled(
   return { leaves: leaves.filter((leaf) => hasTime(leaf, scope)), readBytes, rolledUp };
 }
 
-/** A partial step at either end needs as many samples from less data, so it is read separately. */
+/**
+ * Splits off a chart's partial first and last steps. They need as many samples as a whole step but
+ * have less data, so they are read with a finer sampling interval.
+ */
 function spansOf(
   window: TimeSpan,
   { allowedDownsampling }: QueryScope,
@@ -137,7 +145,10 @@ function downsampledBytes(dataset: Dataset, { allowedDownsampling, sections }: Q
   return retainedBytes > 0 ? rowBytes + retainedBytes : sectionBytes(dataset, sections);
 }
 
-/** Few profiles of a block outside the range last into it, so we rarely need its samples. */
+/**
+ * Lowers the predicted read size of a block whose timestamps are outside the range. Few of its
+ * profiles last into the range, so we rarely need its samples.
+ */
 function withLikelyBytes(block: PlannedBlock, { proration }: QueryScope): PlannedBlock {
   if (!proration || (block.maxTimeMs >= proration.startMs && block.minTimeMs < proration.endMs)) return block;
   const rowBytes = sum(block.meta.datasets.map((dataset) => sectionBytes(dataset, TIME_SERIES_SECTIONS)));

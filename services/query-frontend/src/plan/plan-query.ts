@@ -14,6 +14,7 @@ export interface BlockToRead {
   readonly readBytes: number;
 }
 
+/** The limits of a plan, which divides a query into leaves: the shares of single backends. */
 export interface PlanBounds {
   /**
    * The target number of bytes for each leaf to read, which must be at least 1. A leaf can exceed
@@ -181,7 +182,10 @@ function* divided<B extends BlockToRead>(group: readonly B[], size: Size): Stepw
   return pieces;
 }
 
-/** Most groups are single blocks, which take less time than a pause between them would. */
+/**
+ * Planning yields after this many pieces. Most are single blocks, which take less time to handle
+ * than a `yield` for each would.
+ */
 const PIECES_PER_STEP = 256;
 
 type Divide = typeof divided;
@@ -253,6 +257,7 @@ function costOf(blocks: readonly BlockToRead[], { blockCostBytes }: Size): numbe
   return blocks.reduce((sum, block) => sum + block.readBytes + blockCostBytes, 0);
 }
 
+/** Packs groups into leaves, and doubles the target size until there are at most `maxLeaves`. */
 function* pack<B extends BlockToRead>(
   groups: readonly (readonly B[])[],
   bounds: PlanBounds,

@@ -1,7 +1,7 @@
 /**
- * Decides which data a query reads: all of it if that fits the budget, and otherwise the finest
- * downsampled data that does. Only stored data goes into the decision, never a clock or the load,
- * so the same query over the same data gets the same result.
+ * Decides which data a query reads: all of it if that fits the budget of predicted CPU time, and
+ * otherwise the finest downsampled data that does. Only stored data goes into the decision, never a
+ * clock or the load, so the same query over the same data gets the same result.
  */
 import { rowsCostMs, samplesCostMs, type TimeSpan, kindOfLevel } from "@hearth/block";
 import { SectionKind } from "@hearth/proto/hearth/block/v1";
@@ -33,7 +33,10 @@ export interface ReadPlan extends Layout {
   };
   /** Explains to the user why this data was chosen. */
   readonly reason: string;
-  /** Plans an estimate again, once a read has measured how little passes the filters. */
+  /**
+   * Plans an estimate (a result from subsamples, which are stored subsets of the samples) again,
+   * once a read has measured the total that passes the query's filters.
+   */
   readonly refine?: (matchedTotal: number) => Promise<ReadPlan>;
 }
 
@@ -46,7 +49,10 @@ export interface PlannerDeps {
   readonly inTimeSlices: <Result>(steps: Stepwise<Result>) => Promise<Result>;
 }
 
-/** A dry run (a cost prediction) only decodes rows, at this share of the cost of summing them. */
+/**
+ * A dry run (a cost prediction) only decodes rows (each profile's time and total, without samples),
+ * at this share of the cost of summing them.
+ */
 const DRY_RUN_SHARE = 1 / 2;
 
 export async function planWithinBudget(scope: QueryScope, deps: PlannerDeps): Promise<ReadPlan> {
@@ -96,7 +102,7 @@ async function planFrom(
   const narrow = narrowed(scope, dryRuns);
   if (exactMs <= limitMs) return exact(comparedToBudget(exactMs), narrow);
 
-  let ofBlocks: ReadPlan | undefined;
+  let withoutRollups: ReadPlan | undefined;
   const choose = async (matchedTotal?: number): Promise<ReadPlan> => {
     if (matchedTotal !== undefined && exactMs <= MAX_BUDGET_FACTOR * limitMs)
       return exact("the filter leaves too few samples for an estimate", narrow);
@@ -114,9 +120,11 @@ async function planFrom(
       !isAccurate &&
       DRY_RUN_SHARE * (await inTimeSlices(costOf(blocks, narrow, "totals"))) <= dryRunLimitMs
     ) {
-      ofBlocks ??= await planFrom(await deps.findBlocks(narrow), narrow, deps);
+      withoutRollups ??= await planFrom(await deps.findBlocks(narrow), narrow, deps);
       const finer =
-        matchedTotal !== undefined && ofBlocks.refine ? await ofBlocks.refine(matchedTotal) : ofBlocks;
+        matchedTotal !== undefined && withoutRollups.refine
+          ? await withoutRollups.refine(matchedTotal)
+          : withoutRollups;
       if (
         finer.downsampling
           ? finer.downsampling.maxSamplingInterval < maxSamplingInterval

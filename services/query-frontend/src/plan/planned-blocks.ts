@@ -144,7 +144,7 @@ export function sectionBytes(dataset: Dataset, sections: readonly SectionKind[])
   return sum;
 }
 
-/** Returns the number of stack traces in the largest dataset of any leaf. */
+/** Returns the stack trace count of the largest dataset that any leaf (backend call) reads. */
 export function mostStacksOf(leaves: readonly { readonly blocks: readonly PlannedBlock[] }[]): number {
   let most = 0;
   for (const { meta } of leaves.flatMap(({ blocks }) => blocks))

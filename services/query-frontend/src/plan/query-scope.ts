@@ -16,11 +16,14 @@ export interface QueryScope {
   readonly matchers: readonly Matcher[];
   /** The sections that the query reads from each dataset. */
   readonly sections: readonly SectionKind[];
-  /** Says which coarser data may be read to meet the budget. If unset, all data is read. */
+  /** Says which coarser data may be read to meet the query's time budget. By default, none. */
   readonly allowedDownsampling?: AllowedDownsampling | undefined;
-  /** A lower limit than usual on the number of backend calls, for a query with large reports. */
+  /** A lower limit than usual on the leaves (backend calls), for a query with large results. */
   readonly maxLeaves?: number;
-  /** Whether a summed row is read if its interval touches the range, even if its time does not. */
+  /**
+   * Whether a row that sums the profiles of an interval, such as an hour, is read if that interval
+   * overlaps the range, even if the row's timestamp is outside it.
+   */
   readonly wholeSums?: boolean;
   /** If unset, profiles count whole, by their timestamp. */
   readonly proration?: Proration | undefined;
@@ -30,8 +33,12 @@ export interface QueryScope {
   readonly keepsRows?: boolean;
 }
 
-/** Makes each profile count by the share of its duration that lies in this time span. */
+/**
+ * Makes each profile count by the share of its duration that lies in this time span. `Proration` in
+ * `query.proto` explains the optional fields.
+ */
 export interface Proration extends TimeSpan {
+  /** A gauge's values are multiplied by their duration, measured in this unit. */
   readonly gaugeUnitMs: number;
   readonly nowMs?: number;
   readonly includesEnd?: boolean;
@@ -55,7 +62,7 @@ export interface AllowedDownsampling {
    * more with the data than a flame graph sets a lower one.
    */
   readonly share?: number;
-  /** The number of retained samples to aim for, if fewer than usual will do. */
+  /** How many samples to read from the subsamples, if fewer than usual will do. */
   readonly retainedCount?: number;
   /** With fewer samples the result is of no use, so a small budget is extended to get them. */
   readonly minRetainedCount?: number;
@@ -100,8 +107,9 @@ export function boundsOf(
 }
 
 /**
- * Returns the times of the rows that are read from blocks with a resolution (0 for single
- * profiles). By default, that is the coarsest one.
+ * Returns the range of timestamps to read, which can be wider than the query's range.
+ * `blockResolutionMs` is the interval over which a block's rows were summed, or 0 if they are
+ * single profiles. The default is the longest such interval.
  */
 export function outerRange(
   { range, wholeSums, proration, marginMs }: QueryScope,

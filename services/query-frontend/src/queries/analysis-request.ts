@@ -64,7 +64,7 @@ export function optionsOf(
   };
 }
 
-/** Returns a query that fetches the input of an analysis, and analyzes it on a merge thread. */
+/** Returns a query that fetches the input of an analysis, and analyzes it in a worker thread. */
 export function analysisQuery<Input extends DescMessage, Output extends DescMessage>(
   { output }: { readonly input: Input; readonly output: Output },
   fetchTask: (

@@ -27,7 +27,10 @@ export class QueryParameters {
     return value;
   }
 
-  /** Counts a parameter as used if it has this value, which asks for what the handler does. */
+  /**
+   * Suppresses the warning about a parameter if it has this value. Use it for a value that asks for
+   * what the handler does anyway.
+   */
   accept(name: string, value: string): void {
     this.#used.set(name, value);
   }

@@ -14,6 +14,7 @@ export interface SampleSelector {
   readonly profileIds: Id[];
   readonly spanIds: Id[];
   readonly traceIds: Id[];
+  /** Also looks for the IDs in the labels of series, not only where IDs are usually stored. */
   readonly idsInLabels: true;
 }
 
@@ -58,9 +59,9 @@ export function filteredSelection(all: readonly Matcher[], filter?: SampleFilter
 }
 
 /**
- * Returns the part of a selector that decides which profiles were being recorded. A profile without
- * the wanted functions or spans still belongs to the time and the count that rates and means are
- * based on.
+ * Returns the part of a selector that selects whole profiles, which is their IDs. Rates and means
+ * are based on the duration and count of all those profiles, including the ones that lack the
+ * wanted functions or spans.
  */
 export function profilesOf(selector: SampleSelector | undefined): Partial<SampleSelector> | undefined {
   return selector?.profileIds.length ? { profileIds: selector.profileIds, idsInLabels: true } : undefined;

@@ -31,7 +31,10 @@ const EXAMPLE_QUERY = 'process_cpu:cpu:nanoseconds:cpu:nanoseconds{service_name=
  */
 const MAX_SELECTORS = 100;
 
-/** Excludes the profiles of which sampling at ingestion has kept only the totals. */
+/**
+ * Excludes the profiles that a tenant's sampling rules stripped of their stack traces at ingestion.
+ * Only their totals are stored, with the label `__sampled__="true"`.
+ */
 export const HAS_STACK_TRACES: Matcher = { name: "__sampled__", value: "true", type: MatchType.NOT_EQUAL };
 
 /** Selects profiles of one type. */

@@ -18,7 +18,10 @@ export interface RequestedTimes {
   readonly end: bigint;
 }
 
-/** A range that is as long as the lookback is slightly too old by the time that it arrives. */
+/**
+ * A request for exactly the lookback period starts slightly too early by the time that it arrives.
+ * Up to this much is clipped without a warning.
+ */
 const LOOKBACK_SLACK_MS = 60_000;
 
 /**

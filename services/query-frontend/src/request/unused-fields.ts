@@ -18,7 +18,7 @@ type StackFields = Pick<SelectMergeStacktracesRequest, "stackTraceSelector" | "m
  */
 export function unusedFields(request: Message): string[] {
   if (isMessage(request, SelectMergeStacktracesRequestSchema)) {
-    // A poll gets the warnings of the query that it asks for.
+    // A poll for the result of an asynchronous query gets the warnings of that query.
     if (request.async?.requestId) return [];
     return request.format === ProfileFormat.PPROF ? overriddenByPgo(request) : unusedPgo(request);
   }

@@ -22,7 +22,10 @@ export interface ScrapeTask extends Download {
   /** The start of the scrape interval that this scrape belongs to, in whole Unix milliseconds. */
   readonly timeMs: number;
   readonly intervalMs: number;
-  /** Whether values cover some recorded seconds, the program's life, or the time since a scrape. */
+  /**
+   * What the values cover: the seconds that this request recorded (`Recording`), the program's
+   * whole life (`totals`), or the time since the previous scrape (`deltas`).
+   */
   readonly valueKind: Recording | "totals" | "deltas";
   readonly previous: TimedBaseline | undefined;
 }
@@ -92,7 +95,7 @@ function prepare(task: ScrapeTask): PreparedScrape {
   };
 }
 
-/** Each layer may expand to the size limit, so their number bounds the work. */
+/** Each content coding may expand to the size limit, so we limit their number too. */
 const MAX_CODINGS = 4;
 
 /**

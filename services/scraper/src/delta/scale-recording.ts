@@ -20,7 +20,10 @@ export interface Recording {
   readonly intervalCount: number;
 }
 
-/** A stated duration may miss a whole second by this much. Go takes up to 200 ms to stop. */
+/**
+ * A stated duration counts as a whole number of seconds if it is at most this much shorter or
+ * longer. Go's profiler takes up to 200 ms to stop.
+ */
 const EARLY_MS = 20;
 const LATE_MS = 250;
 
@@ -56,9 +59,9 @@ export function scaleRecording(
 }
 
 /**
- * Leaves out the time that a profiler needs to stop. The factor is then the same in every interval,
- * which the detection of regressions relies on: it infers the value of a single sample from the
- * value that the rarest stacks have in common.
+ * Returns the profile's duration without the time that the profiler needed to stop. The scaling
+ * factor is then the same in every interval, which the detection of regressions relies on: it
+ * infers the value of a single sample from the value that the rarest stacks have in common.
  */
 function recordedMsOf({ durationNanos }: PprofProfile): number {
   const statedMs = Math.max(0, Number(durationNanos / 1_000_000n));

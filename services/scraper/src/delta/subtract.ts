@@ -15,7 +15,7 @@ import { sampleKeys } from "./sample-keys.ts";
 export interface Baseline {
   /** A hash of the sample types and of the program's build ID. */
   readonly identity: bigint;
-  /** The distinct keys of the samples. */
+  /** The distinct keys that identify samples from one scrape to the next. See `sampleKeys`. */
   readonly keys: Float64Array<ArrayBuffer>;
   /** For each key, one total per cumulative sample type. */
   readonly totals: BigInt64Array<ArrayBuffer>;
@@ -23,7 +23,10 @@ export interface Baseline {
 
 export interface Subtraction extends NewSamples {
   readonly baseline: Baseline;
-  /** Without a delta, the cumulative sample types are left out. */
+  /**
+   * On the first scrape and after a restart, there is nothing to subtract, so the cumulative sample
+   * types are left out.
+   */
   readonly outcome: "delta" | "first" | "restart";
 }
 

@@ -74,7 +74,10 @@ const ANNOTATED_PROFILES = {
 const MAX_ENTRIES = 200;
 const MAX_VALUE_CHARACTERS = 2048;
 
-/** Yields a candidate for each declared port, and for each container without one, as Prometheus. */
+/**
+ * Yields a candidate for each declared port, and for each container without one, as Prometheus
+ * does.
+ */
 export function* podCandidates(pod: Pod): Generator<Candidate> {
   if (!isRunning(pod)) return;
   const meta = podMeta(pod);

@@ -37,6 +37,7 @@ export async function download(
 ): Promise<Download> {
   using limit = deadline(timeoutMs, clock, signal);
   let [bodyBytes, isFinished] = [0, false];
+  // Bytes that have been received but wait for the HTTP parser take memory too.
   const onWaiting = (sizeBytes: number): void => void (isFinished || reserve(bodyBytes + sizeBytes));
   try {
     const response = await get(url, limit.signal, { fairnessKey, onWaiting });

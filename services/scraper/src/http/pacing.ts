@@ -13,13 +13,13 @@ import { ScrapeError } from "../problem.ts";
 export interface Pacing {
   /** The target's job and namespace. Keys are served round-robin. */
   readonly fairnessKey: string;
-  /** Is told how many bytes have left the kernel and wait for the parser. */
+  /** Called with how many bytes have left the kernel and wait for the parser. */
   readonly onWaiting: (sizeBytes: number) => void;
 }
 
 export const SLICE_BYTES = 4096;
 const MAX_INTERIM_RESPONSES = 8;
-/** Everything but the body may take this much, and an eighth of the body's size on top of it. */
+/** Framing (headers and chunk markers) may take this much, plus an eighth of the body's size. */
 const FREE_FRAMING_BYTES = 32 * 1024;
 
 /** There is one queue for the process, because all responses compete for its one main thread. */
@@ -65,7 +65,7 @@ export function pace(
   request
     .on("information", () => interimCount++)
     .on("response", (message) => (response = message))
-    // A socket with a listener for this event no longer emits data on its own.
+    // A socket with a listener for `readable` no longer emits data on its own.
     .on("socket", (socket) => socket.on("readable", () => enqueue(socket)));
   return async function* (body) {
     for await (const chunk of body.on("data", ({ length }) => (consumedBytes += length))) yield chunk;

@@ -29,6 +29,7 @@ export interface JobDefaults extends Pick<
   readonly multitenancyEnabled: boolean;
 }
 
+/** The name of the job that scrapes the targets of `-scrape.targets`. */
 const FLAG_JOB = "targets";
 
 /**

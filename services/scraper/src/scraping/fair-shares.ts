@@ -1,9 +1,9 @@
 import { ResourcePool } from "@hearth/runtime";
 
-/** Says whom a target's use of limited resources is charged to. */
+/** Says who is charged for the limited resources that a scrape target uses. */
 export interface FairnessKey {
   readonly tenant: string;
-  /** The job, and for a pod also its namespace. No two tenants have the same group. */
+  /** The scrape job, and for a pod also its namespace. No two tenants have the same group. */
   readonly group: string;
 }
 
@@ -51,9 +51,9 @@ export class FairShares<Item> {
   }
 
   /**
-   * Returns the items of the group that has to make room if `fairnessKey` needs `amount` more. Only
-   * a tenant or group that has more than `fairnessKey` would then have must make room, so capacity
-   * never moves back and forth.
+   * Returns the items of the group that has to make room if the given group needs `amount` more. A
+   * tenant or group makes room only if it uses more than the asking one would afterward, so
+   * capacity never moves back and forth.
    */
   itemsToEvictFor({ tenant, group }: FairnessKey, amount: number): ResourcePool<Item> | undefined {
     const tenants = this.#tenants;

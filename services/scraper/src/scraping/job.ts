@@ -22,7 +22,7 @@ import { TargetLoop, type LoopDeps } from "./target-loop.ts";
 export interface JobDeps extends Omit<LoopDeps, "job" | "get"> {
   readonly connect: (config: HttpConfig, baseDir: string) => Get;
   readonly resolver: DnsResolver;
-  /** Counts the targets of all jobs. */
+  /** Counts the targets of all jobs, to share `-scrape.max-targets` fairly. */
   readonly targetShares: FairShares<RunningTarget>;
 }
 

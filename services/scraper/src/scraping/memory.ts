@@ -36,6 +36,7 @@ export class Buffers {
       resize: (sizeBytes) => {
         if (controller.signal.aborted) return;
         this.#bytes.set(fairnessKey, evict, sizeBytes);
+        // Find the largest user's largest profile, and call its `evict`.
         while (!this.#bytes.fits(0)) this.#bytes.largest()!.largest()!(this.#overloaded());
       },
       [Symbol.dispose]: () => {
@@ -61,10 +62,10 @@ export interface BaselineHolder {
 }
 
 /**
- * Bounds the memory of baselines: the totals of each target's previous scrape. A baseline that does
- * not fit displaces those of a tenant, job or namespace that uses more, or else is
- * rejected. Evicting the oldest instead would always hit the target that is scraped next, so that
- * no target would get a delta.
+ * Bounds the memory of baselines: the cumulative totals of each target's previous scrape, which we
+ * subtract from the next one to get a delta. A baseline that does not fit displaces those of a
+ * tenant, job or namespace that uses more, or else is rejected. Evicting the oldest instead would
+ * always hit the target that is scraped next, so that no target would get a delta.
  */
 export class BaselineMemory {
   readonly #bytes: FairShares<BaselineHolder>;

@@ -45,6 +45,7 @@ export class Replicas {
 
   /** Notes another replica's heartbeat, and returns this one's. */
   receiveHeartbeat(heartbeat: Heartbeat | undefined): Heartbeat {
+    // A replica that shuts down sends a last heartbeat without jobs.
     if (heartbeat?.jobs.length === 0) this.#others.delete(heartbeat.id);
     else if (heartbeat && heartbeat.id !== this.id)
       this.#others.set(heartbeat.id, {

@@ -6,7 +6,7 @@ import type { TargetLoop } from "./target-loop.ts";
 
 const MAX_LISTED = 500;
 const MAX_PROBLEMS = 20;
-/** Targets choose most of these texts, so this limit is what bounds the size of the list. */
+/** Most texts come from the scraped programs, so only this limit bounds the size of the list. */
 const MAX_TEXT_CHARACTERS = 400;
 
 /** Describes the targets of `jobs` in the shape of `hearth.v1.ListScrapeTargetsResponse`. */

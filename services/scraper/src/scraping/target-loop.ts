@@ -167,8 +167,8 @@ export class TargetLoop {
         ? { requestedMs, intervalMs, intervalCount }
         : this.target.valueKind;
     // A delta cannot span a missed interval if another replica may have stored that interval. Nor
-    // can we tell when godeltaprof's delta begins, since a failed request may or may not have reset
-    // it.
+    // can it if the program computes deltas itself, as Go's godeltaprof does, since a failed
+    // request may or may not have reset its counters.
     const maySpan = !isReplicated && valueKind === "totals";
     const hasGap = !maySpan && (this.#baseline?.timeMs ?? Infinity) < scheduledMs - intervalMs;
     const previous = hasGap ? undefined : this.#baseline;

@@ -14,9 +14,12 @@ export interface Candidate {
   readonly problem?: Problem;
 }
 
-/** One profile of one program. */
+/** One kind of profile, such as CPU or heap, of one program. */
 export interface Target {
-  /** Targets with equal keys are the same. With a new key, the computing of deltas starts over. */
+  /**
+   * Targets with equal keys are the same. A new key discards the previous scrape, which is needed
+   * to turn cumulative totals into deltas.
+   */
   readonly key: string;
   /** `host:port`. It decides which replica scrapes the target, and when. */
   readonly address: string;

@@ -60,9 +60,9 @@ function addCpuTime(
 }
 
 /**
- * V8 writes names into its CPU profiles as they are, even the backslashes of a `RegExp: …`. The
- * regular expression below can itself appear as such a name. It requires a digit after
- * `lineNumber`, so that it cannot match its own text.
+ * V8 writes function names into its CPU profiles without JSON escaping, even the backslashes of a
+ * frame named `RegExp: …`, so we escape them. The regular expression below can itself appear as
+ * such a name. It requires a digit after `lineNumber`, so that it cannot match its own text.
  */
 function escapeNames(json: string): string {
   return json.replaceAll(

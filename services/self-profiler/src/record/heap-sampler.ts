@@ -18,7 +18,7 @@ import {
 /** The average number of allocated bytes between samples, as in Go. */
 const INTERVAL_BYTES = 512 * 1024;
 
-/** A thread has only one sampler, so at most one of these objects may be open at a time. */
+/** V8 has only one heap sampler per thread, so at most one `HeapSampler` may be open at a time. */
 export class HeapSampler implements Disposable {
   readonly #kind: HeapKind;
   readonly #deps: { readonly clock: Clock; readonly threads: RunningThreads };

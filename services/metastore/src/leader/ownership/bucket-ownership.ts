@@ -54,7 +54,10 @@ type Verdict =
    * This metastore wants to take the bucket over, and is waiting for the bucket owner to respond.
    */
   | { readonly type: "asking"; readonly reason: string }
-  /** The bucket belongs to another metastore, or its owner cannot be determined. */
+  /**
+   * The bucket belongs to another metastore, or its owner cannot be determined. `isLost` means that
+   * profiles written to it would be lost (see `lossProblem`).
+   */
   | ({ readonly type: "foreign"; readonly isLost?: true } & OwnershipProblem);
 
 const CHECK_LIMIT = { ms: 10_000, what: "reading the owner of the bucket" };
@@ -233,6 +236,7 @@ export class BucketOwnership {
 
   /** Returns the verdict that forbids replacing the bucket owner, or undefined if it is gone. */
   async #askOwner(found: FoundBucketOwner, signal: AbortSignal): Promise<Verdict | undefined> {
+    // Without a valid owner record, there is nobody to ask.
     if (found.type !== "signed") return undefined;
     const result = await this.#livenessProbe.poll(signal);
     if (result === "silent") return undefined;

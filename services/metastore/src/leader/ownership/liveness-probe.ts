@@ -14,7 +14,10 @@ export interface LivenessProbeDeps {
   readonly random: Random;
 }
 
-/** A response to a probe that nobody has looked at for this long says nothing about the present. */
+/**
+ * If we last saw our probe longer ago than this, its removal doesn't prove that the owner is still
+ * running, so we ask again.
+ */
 const STALE_MS = 20_000;
 
 /** The asking side of a liveness probe. */

@@ -17,6 +17,7 @@ export type FoundBucketOwner =
   | { readonly type: "absent" }
   /** The record exists, but it is corrupt or was not written by a metastore. */
   | { readonly type: "corrupt" }
+  /** The record is valid and names an owner. No cryptographic signature is involved. */
   | { readonly type: "signed"; readonly record: BucketOwnerRecord };
 
 /**

@@ -31,6 +31,7 @@ export type BucketContent =
    */
   | "lost";
 
+/** A bucket belongs to one metastore, whose ID is in an object there: the owner record. */
 export type OwnershipPlan =
   /** This metastore owns the bucket. */
   | { readonly type: "keep" }
@@ -112,7 +113,10 @@ const SAMPLES = 16;
  * partitions, because the blocks in any single partition may all have been lost or compacted.
  */
 const SAMPLES_OF_PARTITION = 4;
-/** A segment may lack both a registration and a dead letter for this long after it got its ID. */
+/**
+ * For this long after it got its ID, a segment may be in the bucket without being in the index or
+ * having a dead letter (a pending registration).
+ */
 const ARRIVAL_MS = 15_000;
 
 /**

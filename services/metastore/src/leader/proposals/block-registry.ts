@@ -30,10 +30,10 @@ export const OBJECT_GONE: RejectionReason = {
 };
 
 /**
- * Before registering a block whose time is further from the present than this, we check that its
- * object still exists. Watermarks, which say up to what time blocks have been removed, don't cover
- * the tombstones that were lost together with an index. A block's age is derived from its ID. See
- * docs/internals/compaction.md.
+ * Before registering a block whose ID has a time further from the present than this, we check that
+ * its object still exists. Normally, a tombstone or a watermark (the time up to which tombstones
+ * have been forgotten) tells that a block may have been removed, but both are lost if the index is.
+ * See docs/internals/compaction.md.
  */
 const TRUSTED_AGE_MS = 60 * 60 * 1_000;
 /** How often we look up an object before we leave it to the caller to try again. */
@@ -107,7 +107,8 @@ export class BlockRegistry {
     signal: AbortSignal,
   ): Promise<BlockRejection[]> {
     const state = this.#deps.state();
-    // Read the count before the bucket, so that it includes no removal that the lookups missed.
+    // The state machine uses this count to notice tombstones that were forgotten after our lookups,
+    // and then answers `stale-lookup`. So we must read it before we look in the bucket.
     const { forgottenCount } = state.compaction.tombstones.watermarks;
     const facts = { wallMs: this.#deps.clock.nowMs(), isRestored };
     const doubtful = valid

@@ -82,8 +82,8 @@ export class DeletionRegistry {
     await reader.read(signal, () => undefined);
     const patterns = patternsProblem(request, stateMachine.state.deletions.table.ofTenant(request.tenant));
     if (patterns !== undefined) throw new ResourceExhaustedError(patterns);
-    // While the bucket is down, each retry without a request ID would add another deletion. We
-    // prevent that by first recording what an earlier attempt left behind.
+    // While the bucket is down, each retry without a request ID would add another deletion. So
+    // we first write the records that earlier attempts still owe, which fails if it is still down.
     await this.#recordAll(signal);
     const deletion = await this.#propose(request, signal);
     logger.info("profiles are deleted on request", auditOf(deletion));
@@ -92,8 +92,9 @@ export class DeletionRegistry {
   }
 
   /**
-   * Adds the deletions to the state that only the bucket knows, and ends those that it records as
-   * ended. There are some after the state was lost, or was replaced with an older copy.
+   * Updates the replicated state from the deletion records in the bucket: it adds the deletions
+   * that the state lacks, and ends those recorded as ended. The two differ after the state was
+   * lost, or was replaced with an older copy.
    *
    * @throws if the bucket or the log fails. The call can be retried.
    */

@@ -36,7 +36,7 @@ export class GroupClock {
   }
 
   /**
-   * Checks that a second clock confirms the time, if there is one.
+   * Checks, before a deletion is accepted, that a majority of the known clocks agree on the time.
    *
    * @param callerMs - the time in the process that has sent the request, or 0 if it is not known.
    * @param endMs - the end of the range to delete, or 0 for now. Nothing has to be confirmed if
@@ -49,7 +49,7 @@ export class GroupClock {
   ): Promise<void> {
     await this.#compare(signal);
     const times = this.#times();
-    // With peers, the caller may share the clock of this node, so it is no second opinion.
+    // The caller may share this node's clock, so it gets a vote only if no peer has responded.
     if (times.length === 1 && callerMs > 0) times.push(callerMs);
     if (countNear(times, this.nowMs()) > times.length / 2 || (endMs > 0 && endMs <= Math.min(...times)))
       return;

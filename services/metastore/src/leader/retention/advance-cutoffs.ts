@@ -31,7 +31,8 @@ export interface SteadyCutoff {
  *
  * @param wantedMs - the cutoff by the current settings and clock.
  * @param elapsedMs - the time that has certainly passed since `before` was computed.
- * @param options.isRelative - whether the cutoff counts from the present, and so stands still.
+ * @param options.isRelative - whether the cutoff is an offset from the present (a negated waiting
+ *   time) rather than a Unix time, and so does not advance.
  */
 export function advanceCutoff(
   before: SteadyCutoff,
@@ -83,7 +84,8 @@ export interface SizeCutoff extends SteadyCutoff {
  * day. After a lower limit or a flood, the cutoff is held back for a day. Each new cause restarts
  * that day.
  *
- * @param times - `nowMs` is the `clock` rule's cutoff, and `elapsedMs` has passed since `before`.
+ * @param times - `nowMs` is the present as {@link advanceCutoff} has accepted it, so it ignores a
+ *   recent large jump of the clock. `elapsedMs` has passed since `before`.
  */
 export function advanceSizeCutoff(
   before: SizeCutoff,

@@ -28,8 +28,8 @@ const TENANT_RULES = [
   "compaction_downsample_1h_after",
 ] as const;
 /**
- * These are waits in log time (see `Now`), which goes back with an empty or older index. So their
- * cutoffs are relative to the present: that of a wait of one second is -1,000.
+ * These are waits in log time (see `Now`), a clock that goes back if the index is lost or restored
+ * from a backup. So their cutoffs are relative to the present: a wait of one second gives -1,000.
  */
 const WAIT_RULES = ["orphan_grace_period", "deletion_keep_period"] as const;
 /** The cutoff of `clock` is the present time, for ages that no setting can change. */
@@ -74,7 +74,10 @@ const recordSchema = z.record(
   }),
 );
 
-/** The keys are `<rule>/<tenant>`. A tenant has one only if it differs from the tenant "". */
+/**
+ * The keys are `<rule>/<tenant>`. A tenant has a key only if its cutoff differs from the default,
+ * which is stored under the tenant "".
+ */
 type CutoffRecord = Record<string, SizeCutoff>;
 
 export class Cutoffs {
@@ -100,7 +103,7 @@ export class Cutoffs {
     return Math.max(cutoffMs, this.beforeMs("retention_period", tenant));
   }
 
-  /** Like {@link expiryMs}, but does not go back when the remaining blocks fit their limit. */
+  /** Like {@link expiryMs}, but stays put when the size cutoff falls again after blocks expired. */
   trimmedMs(tenant: string): number {
     const { size } = cutoffIn(this.#saved.record, SIZE_RULE, tenant);
     return Math.max(size?.trimmedMs ?? 0, this.expiryMs(tenant));
@@ -136,7 +139,8 @@ export class Cutoffs {
     const before = await readRecord(objectStore, signal);
     const now = proposer.now();
     const record = this.#advanced(before, now, stored);
-    // One wrong "not found" must not make the bucket pass for a new one.
+    // If the bucket wrongly reported "not found", we must not overwrite the record, because the
+    // settings of a new bucket apply at once.
     const options = before ? {} : ({ ifNoneMatch: "*" } as const);
     await objectStore.put(
       METASTORE_RETENTION_KEY,

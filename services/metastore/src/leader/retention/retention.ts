@@ -15,7 +15,7 @@ export interface RetentionDeps extends Pick<AgeLimits, "retentionBytesOf"> {
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
 }
 
-/** One command expires no more blocks than this, so that it is quick to apply. */
+/** One Raft command expires no more blocks than this, so that it is quick to apply. */
 const BATCH = 500;
 /** A search may visit the whole index, so it finds the blocks for many commands. */
 const MAX_FOUND = 20 * BATCH;

@@ -6,6 +6,7 @@ import type { AgeLimits } from "./cutoffs.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 
 interface Retention extends Pick<AgeLimits, "retentionBytesOf" | "retentionMsOf"> {
+  /** How long data is kept beyond its retention period. */
   readonly graceMs: number;
 }
 
@@ -19,7 +20,10 @@ export interface ForecastDeps extends Retention {
 }
 
 const INTERVAL_MS = 10_000;
-/** A large index is measured less often, so that this takes 0.2% of the time. */
+/**
+ * The pause grows by this multiple of the last forecast's duration, so that forecasts take at most
+ * 0.2% of the time.
+ */
 const PAUSE_FACTOR = 500;
 
 /** Publishes how fast the bucket grows, and when its disk will be full. */

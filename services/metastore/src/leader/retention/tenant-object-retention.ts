@@ -58,10 +58,10 @@ export interface TenantObjectRetentionDeps extends Omit<DebugInfoRetentionDeps, 
 }
 
 /**
- * Removes expired ad hoc profiles, everything that a deleted tenant has below `tenants/`, and the
- * stored findings and asynchronous query results that may stem from deleted profiles. The
- * leader sweeps only once a day and after each new deletion, so that an idle server sends few
- * requests to the bucket.
+ * Removes expired ad hoc profiles (files uploaded for viewing), everything that a deleted tenant
+ * has below `tenants/`, and the stored findings and asynchronous query results that may stem from
+ * deleted profiles. The leader sweeps only once a day and after each new deletion, so that an idle
+ * server sends few requests to the bucket.
  */
 export async function expireTenantObjectsUntil(
   deps: TenantObjectRetentionDeps,
@@ -98,6 +98,7 @@ async function sweepIfDue(
   const precisionMs = usePrecisionMs(retentionMsOf(tenant));
   const deletedBeforeMs = tenantDeletedMs(deletionsOf(tenant));
   if (last?.deletedBeforeMs === deletedBeforeMs && atMs - last.atMs < precisionMs) return last;
+  // A file's real last use can be up to `precisionMs` later than the recorded one.
   const usedBeforeMs = cutoffs.beforeMs("retention_period", tenant) - precisionMs;
   const rules = { nowMs: cutoffs.beforeMs("clock"), deletedBeforeMs, usedBeforeMs };
   for await (const { reason, entries } of sweepTenant(objectStore, tenant, rules, signal))

@@ -2,10 +2,11 @@
  * Decides which of a tenant's blocks belong in the index.
  *
  * Besides those, a bucket has the sources of recent merges, and the outputs of jobs that were never
- * completed. Each block lists the segments that it stems from (its lineage), so the task is to
- * choose blocks that have every segment exactly once. We take the output of the latest job first,
- * and skip whatever overlaps an earlier choice. That is right because a job only reads registered
- * blocks: an older block that overlaps its output is either part of it, or was never registered.
+ * completed. Each block lists the segments (the blocks in which profiles were first stored) that it
+ * stems from (its lineage), so the task is to choose blocks that have every segment exactly once.
+ * We take the output of the latest job first, and skip whatever overlaps an earlier choice. That is
+ * right because a job only reads registered blocks: an older block that overlaps its output is
+ * either part of it, or was never registered.
  *
  * Say that a worker stored {a, b} and died, and the next job merged {b, c}. We choose {b, c}, skip
  * {a, b}, and choose the segment a.
@@ -15,8 +16,9 @@ import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
 
 export interface Candidate extends Pick<BlockMeta, "id" | "kind" | "origin"> {
   /**
-   * A `suspect` block is chosen only if it has segments that no other has. A `barred` one is never
-   * chosen, but we want to know whether others replace it.
+   * A `suspect` block, such as one that was found faulty, is chosen only if it has segments that no
+   * other has. A `barred` one may overlap an unreadable block. It is never chosen, but we want to
+   * know whether others replace it.
    */
   readonly trust: "sound" | "suspect" | "barred";
 }
@@ -32,6 +34,7 @@ export interface Choice {
 
 interface Traced extends Candidate {
   readonly segments: SegmentSet;
+  /** False if `segments` relies on a block without a lineage, and so may be incomplete. */
   isExact: boolean;
 }
 
@@ -116,7 +119,11 @@ function* trace(candidates: readonly Candidate[]): Stepwise<Traced[]> {
   return traced;
 }
 
-/** Sorts by fencing token. Without one, a merge has a later kind, a rewrite a later deletion. */
+/**
+ * Sorts by the fencing token of the job that wrote each block. Without tokens, an output still
+ * comes before its sources: a merged block has a later kind, and a block that was rewritten to drop
+ * deleted rows has a higher `deletionsApplied`.
+ */
 function latestFirst(a: Candidate, b: Candidate): number {
   return (
     (b.origin?.lineage?.token ?? 0) - (a.origin?.lineage?.token ?? 0) ||

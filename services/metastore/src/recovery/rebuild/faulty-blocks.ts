@@ -1,7 +1,7 @@
 /**
  * If an index rebuild cannot read a registered block, we don't know its lineage (the segments that
- * it stems from). It can still leave the index without an operator's consent, provided that the
- * index shows in another way that nothing is lost.
+ * it stems from). The rebuild may still drop such a block from the index without an operator's
+ * consent, provided that the index shows in another way that no profiles are lost.
  */
 import { mayHaveReplaced, compareKinds, isBelowMaxLevel, nextKind } from "@hearth/block";
 import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
@@ -104,7 +104,8 @@ export async function intactSources(
         sources.push({ ...outcome.meta, trust: "sound" as const });
     }
   }
-  // After an earlier rebuild, the tombstones may be mere leftovers, or duplicate each other.
+  // After an earlier rebuild, the sources that the tombstones (records of replaced blocks) name may
+  // be mere leftovers, or duplicate each other.
   const { chosen } = await run.compute(chooseBlocks(sources));
   const rows = sources.reduce(
     (sum, source) => sum + (chosen.has(source.id) ? rowsOf(source, block.tenant) : 0),

@@ -20,15 +20,19 @@ import type { RebuildRun } from "./rebuild-run.ts";
 
 /** The changes that make a shard's index match the bucket. They must be made in this order. */
 export interface ShardPlan {
-  /** A corrupt block gets its tombstone as it leaves, or a repeated rebuild would take it back. */
+  /**
+   * Takes blocks out of the index. A corrupt block gets its tombstone in the same step, or a
+   * repeated rebuild would register it again.
+   */
   readonly departures: readonly Decision[];
   readonly additions: Addition[];
+  /** Gives tombstones to unneeded objects, so that they are removed from the bucket. */
   readonly discards: readonly Decision[];
 }
 
 export interface Addition {
   readonly block: BlockRef;
-  /** A segment is registered only for those of its tenants that have no merged block of it. */
+  /** A segment is registered only for the tenants whose profiles in it are in no merged block. */
   readonly tenants?: readonly string[];
 }
 
@@ -69,6 +73,7 @@ class ShardPlanner {
   readonly #unread = new Map<string, BlockRef[]>();
   /** A block that has no entry here belongs in the index as a whole. */
   readonly #rejections = new Map<string, Rejection>();
+  /** The IDs of the blocks that leave the index. */
   readonly #forgotten = new Set<string>();
   readonly #additions: Addition[] = [];
   readonly #discards = new Map<string, Decision & { type: "discard-object" }>();
@@ -162,9 +167,9 @@ class ShardPlanner {
   }
 
   /**
-   * A faulty block that stays registered bars all blocks that may duplicate its profiles. If one of
-   * those was to replace a second faulty block, the second must stay too, or queries would lack its
-   * profiles without a warning.
+   * A faulty block that stays registered bars (keeps out of the index) all blocks that may
+   * duplicate its profiles. If one of those was to replace a second faulty block, the second must
+   * stay too, or queries would lack its profiles without a warning.
    */
   *#dropBarred(
     tenant: string,
@@ -263,7 +268,8 @@ class ShardPlanner {
     const { id, kind } = block;
     const { index, compaction } = this.#state;
     const origin = kind.type !== "segment" ? (await this.#run.readAgain(block)).meta.origin : undefined;
-    // Prefer the sources to a downsampled block: a deletion that it missed cannot be applied now.
+    // Prefer the sources to a downsampled block. Its profiles are summed, so a deletion that it
+    // missed can no longer be applied to it.
     const isSum = kind.type === "downsampled" && !origin?.isRewrite;
     const isSuspect = index.has(id)
       ? compaction.notes.isQuarantined(id)

@@ -17,8 +17,9 @@ import { readShard } from "./read-shard.ts";
 
 export interface RebuildOptions {
   /**
-   * An unknown segment that was stored before this time was never acknowledged, and is left to the
-   * sweep for orphans. 0 means that the index may lack anything.
+   * If a segment (a block of fresh profiles from any tenants) was stored before this time and is
+   * not in the index, its write was never acknowledged. We leave it to the sweep that removes
+   * unknown objects. 0 means that the index may lack anything.
    */
   readonly sinceMs: number;
   /** Whether the operator has agreed to drop blocks whose objects are lost. */
@@ -33,7 +34,7 @@ const TOKEN_GAP = 1_000_000;
 /**
  * Call this on the leader, while compaction is paused. If the index matches the bucket, it costs
  * one listing, and reads at most the segments and the blocks of their time. If an object cannot be
- * read for now, it does what it can, and stays pending.
+ * read for now, it makes the other changes, and leaves the rebuild request in the log unfinished.
  *
  * @throws {FailedPreconditionError} if a block has a format that this build cannot read.
  * @throws {UnavailableError} if the bucket or the log fails. The call can be retried.
@@ -74,7 +75,8 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
 
 /**
  * Returns the objects that the index doesn't know, and the registered blocks that are missing or
- * quarantined. The unknown objects have their {@link presumedKind}.
+ * quarantined (left out of compaction as faulty). The unknown objects have their {@link
+ * presumedKind}.
  */
 async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Promise<BlockRef[]> {
   const { index, compaction } = run.deps.state();
@@ -110,8 +112,8 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     .concat(missing, quarantined, missing.length > 0 ? oldSegments : []);
   // A segment cannot make us restore other segments, so an ordinary start need not read those.
   if (sinceMs > 0 && differences.every(({ kind }) => kind.type === "segment")) return differences;
-  // A segment may be registered for only some tenants. Its tombstone says so, unless a rebuild was
-  // interrupted before it could record that.
+  // A segment may be registered for only some tenants. Its partial tombstone records that, unless a
+  // rebuild was interrupted before it could record that.
   const mayBePartial = ({ id, kind }: BlockRef): boolean =>
     kind.type === "segment" &&
     found.has(id) &&

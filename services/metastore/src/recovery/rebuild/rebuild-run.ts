@@ -37,10 +37,13 @@ export interface RebuildDeps {
 export type ProblemKind = ObjectRejectionKind | "missing" | "overlapping" | "doubtful";
 
 const MAX_NAMED_PROBLEMS = 100;
-/** This keeps a command quick to apply, and small even if each decision lists many blocks. */
+/** This keeps a Raft command quick to apply, and small even if each decision lists many blocks. */
 const DECISIONS_PER_COMMAND = 100;
 
-/** Gives the steps of one index rebuild the bucket and the log, and collects their report. */
+/**
+ * The state that the steps of one index rebuild share. It reads blocks from the bucket, records
+ * decisions in the Raft log, and collects the report.
+ */
 export class RebuildRun {
   readonly deps: RebuildDeps;
   readonly report: RebuildIndexResponse;

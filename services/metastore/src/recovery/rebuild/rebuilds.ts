@@ -30,7 +30,10 @@ const OWNER_CHANGE_MS = 5_000;
  * difference between our clock and the bucket's.
  */
 const MARGIN_MS = 5 * 60_000;
-/** A request reports the progress after this long. Clients try another node after two seconds. */
+/**
+ * A request returns the progress so far after this long, because a client that gets no response for
+ * two seconds tries another node.
+ */
 const POLL_MS = 1_000;
 
 /** Runs rebuilds of the index from the bucket one at a time, automatic and requested ones. */
@@ -43,7 +46,7 @@ export class Rebuilds {
     this.#deps = deps;
   }
 
-  /** Whether a rebuild was requested in the log, and has not finished. */
+  /** Whether a rebuild was requested in the Raft log, and has not finished. */
   get isPending(): boolean {
     return this.#deps.state().compaction.isRebuilding;
   }
@@ -84,7 +87,7 @@ export class Rebuilds {
     using limit = deadline(POLL_MS, clock, signal);
     try {
       await untilAborted(requested.done, limit.signal);
-      // The caller of an earlier request may have given up. Ours then starts with the next call.
+      // If the finished rebuild was an earlier request's, ours starts with our caller's next poll.
       return { ...requested.report, isDone: requested.id === id };
     } catch (error) {
       if (limit.signal.aborted) return { ...requested.report, isDone: false };

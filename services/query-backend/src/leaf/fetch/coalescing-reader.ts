@@ -25,7 +25,10 @@ export interface Extent {
 const MAX_GAP_BYTES = 64 * 1024;
 /** The maximum size of a request for several sections. A single section may be larger. */
 const MAX_RANGE_BYTES = 512 * 1024;
-/** The memory that a leaf may use to buffer the ranges fetched from all its blocks. */
+/**
+ * The memory that a leaf (one backend's share of a query) may use to buffer the ranges fetched from
+ * all its blocks.
+ */
 const MAX_BUFFERED_BYTES = 16 * 1024 * 1024;
 
 /** Tracks how much memory a query leaf has left for buffering the byte ranges that it fetches. */
@@ -202,12 +205,13 @@ function wantedKinds(
   dataset: DatasetMeta,
   { needs, downsampling, proration }: RangeRequest,
 ): ReadonlySet<SectionKind> {
-  // A dataset outside the range is read in case a profile lasts into the range. Its rows usually
-  // show that none does, and then no samples are needed.
+  // A dataset outside the time range is read in case a profile lasts into the range. Its rows
+  // usually show that none does, and then no samples are needed.
   const isOutside =
     proration && (dataset.maxTimeMs < proration.startMs - MINUTE_MS || dataset.minTimeMs > proration.endMs);
   const readsStacks = readsSamples(needs) && !isOutside;
-  // An unmerged dataset is small, so we fetch it at once instead of its series first.
+  // An unmerged dataset (pushes that have not been compacted) is small, so we fetch it at once
+  // instead of its series first.
   if (isUnmerged(dataset)) return new Set(readsStacks ? ["rows", "batches"] : ["rows"]);
   const kinds = new Set<SectionKind>(["series"]);
   if (downsampling?.minutes && hasSection(dataset, "minutes")) return new Set(["minutes"]);

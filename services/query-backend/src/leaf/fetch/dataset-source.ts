@@ -53,10 +53,10 @@ const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
 ]);
 
 /**
- * Provides access to one dataset in a block. Its items are decoded on demand and then cached. An
- * item is a section, or a value that is derived from sections. An unmerged dataset (pushed batches,
- * stored as they arrived) looks like any other dataset: its rows are sorted, and each occurs only
- * once.
+ * Provides access to one dataset (one service's profiles) in a block. Its items are decoded on
+ * demand and then cached. An item is a section, or a value that is derived from sections. An
+ * unmerged dataset (pushed batches, stored as they arrived) looks like any other dataset: its rows
+ * are sorted, and each occurs only once.
  */
 export class DatasetSource {
   readonly meta: DatasetMeta;
@@ -65,8 +65,8 @@ export class DatasetSource {
   /** The dataset's index within its block. */
   readonly position: number;
   /**
-   * For an estimate, set this before reading any symbols or samples. They then come from the chosen
-   * subsample, a stored subset of the dataset's samples.
+   * For an approximate result, set this before reading any symbols or samples. They then come from
+   * the chosen subsample, a stored subset of the dataset's samples.
    */
   sampling: Sampling | undefined;
   readonly #block: BlockMeta;
@@ -148,7 +148,10 @@ export class DatasetSource {
     return this.#wantedPages?.length === 0;
   }
 
-  /** Restricts later reads to the pages that may have an ID from each list, using the ID index. */
+  /**
+   * Restricts later reads to the pages of samples that may have an ID from each list, using the ID
+   * index.
+   */
   async findIds(lists: readonly (readonly Uint8Array[])[], signal: AbortSignal): Promise<void> {
     const section = this.meta.sections.find(({ kind }) => kind === "ids");
     if (!section) return;
@@ -216,7 +219,8 @@ export class DatasetSource {
     signal: AbortSignal,
   ): Promise<SamplePage> {
     // Hiding duplicate eBPF profiles may have reduced the totals of a rollup's rows, but the
-    // subsample was drawn from the stored totals.
+    // subsample was drawn from the stored totals. So we read it with those, and then scale
+    // `frameless` (the value of a row's samples without frames) down to match.
     const stored = this.isRollup ? (await this.sums("hours", signal)).rows : rows;
     const read = (reader: RangeReader) =>
       fetchRetainedSamples(subsample, { rows: stored, reader, block: this.blockId, memory }, signal);
@@ -269,7 +273,10 @@ export class DatasetSource {
     return scanPages({ ...source, reader, direct: this.#reader.direct, wanted }, selected, signal);
   }
 
-  /** Decoded samples would take most of the cache, and two thirds are never read a second time. */
+  /**
+   * Caches the samples still encoded. Decoded, they would take most of the cache, and two thirds of
+   * them are never read a second time.
+   */
   async #cachedSamples(signal: AbortSignal): Promise<RangeReader> {
     const bytes = await this.#item("samples", ["samples"], (sections) => sections.get("samples")!, signal);
     const start = this.meta.sections.find(({ kind }) => kind === "samples")!.offset;

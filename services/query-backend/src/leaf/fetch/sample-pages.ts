@@ -18,7 +18,8 @@ export function hasFewPages({ sampleCount }: DatasetMeta): boolean {
 /**
  * Yields the pages with selected rows. Each is only valid until the scan goes on or ends.
  *
- * @param source.wanted - if set, the rows of all other pages appear to have no samples.
+ * @param source.wanted - the numbers of the pages to read, or undefined for all. The rows of other
+ *   pages appear to have no samples.
  */
 export async function* scanPages(
   source: Omit<PageSource, "arena"> & { readonly wanted: readonly number[] | undefined },

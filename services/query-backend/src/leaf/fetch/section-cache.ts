@@ -20,8 +20,9 @@ interface Entry extends Cacheable<unknown> {
 export const SWEEP_INTERVAL_MS = 15_000;
 
 /**
- * The number of sweeps that an unused entry survives. Segments are merged away within minutes, and
- * nobody tells us when. The small entries of other blocks stay long enough for a slow dashboard.
+ * The number of sweeps that an unused entry survives. Segments (new blocks, of level 0) are merged
+ * away within minutes, and nobody tells us when. The small entries of other blocks stay for two
+ * hours, which serves even a dashboard that rarely refreshes.
  */
 const IDLE_SWEEPS = { segment: 4, bulk: 40, small: 480 };
 

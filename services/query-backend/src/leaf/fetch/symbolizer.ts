@@ -2,12 +2,12 @@ import { normalizeBuildId } from "@hearth/object-store";
 import { plainBuildId } from "@hearth/profile";
 import { stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
 
-/** Finds the debug information for the datasets of one leaf. */
+/** Finds the debug information for the datasets of one leaf (one backend's share of a query). */
 export interface Symbolizer {
   isEnabled(tenant: string): boolean;
   /**
-   * Returns undefined if none of the binaries has an index of its debug file. An index that cannot
-   * be read does not make it fail.
+   * Returns undefined if none of the binaries has a symbol index, which is built from its uploaded
+   * debug file. An index that cannot be read does not make the call fail.
    */
   symbolizationFor(
     tenant: string,
@@ -20,7 +20,9 @@ export interface Symbolizer {
 
 /** Names the native frames of one dataset. */
 export interface Symbolization {
-  /** Identifies the indexes in cache keys. Another upload leads to another key. */
+  /**
+   * Identifies the symbol indexes in cache keys. It changes when a debug file is uploaded again.
+   */
   readonly key: string;
   apply(symbols: Symbols, signal: AbortSignal): Promise<Symbols>;
 }

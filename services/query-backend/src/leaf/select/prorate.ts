@@ -31,6 +31,8 @@ export class ProratedInterval implements TimeSpan {
     const { startMs, endMs, effectiveDurationMs, isGauge } = this.intervals.at(row);
     const proration = this.#proration;
     const range = proration ?? this.intervals;
+    // With `includesEnd`, a profile without a duration belongs to the step that ends at its
+    // timestamp, as in Pyroscope, so we move it back by 1 ms.
     const shiftMs = effectiveDurationMs === 0 && proration?.includesEnd ? 1 : 0;
     const isUnfinished = !isGauge && startMs < range.endMs && endMs > (proration?.nowMs ?? Infinity);
     this.startMs = Math.max(startMs - shiftMs, range.startMs);
@@ -66,8 +68,8 @@ export function prorateRows(
 
 /**
  * Multiplies the samples of a page by the weights of their rows. Values must stay whole numbers, so
- * they are rounded at random, but alike in every query. Half of a profile then keeps half of its
- * stacks with the value 1, instead of all or none.
+ * they are rounded at random, with a seed that is the same in every query. If all values are 1 and
+ * the weight is 0.5, half of the stacks then remain, instead of all or none.
  */
 export function prorateSamples(page: Selection): Selection {
   const { rows, samples, selected, weights } = page;

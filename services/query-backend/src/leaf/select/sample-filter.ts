@@ -15,15 +15,15 @@ import { sameBytes, selectProfiles } from "./select-rows.ts";
 
 const ALL_SAMPLES = create(SampleSelectorSchema);
 
-/** Applies the selector of one query to each dataset of a leaf. */
+/** Applies one query's sample selector to each dataset of a leaf (a backend's share). */
 export class SampleFilter {
-  /** The filter reads this from a dataset. A query adds it to its own needs. */
+  /** The parts of a dataset that the filter must read. A query adds them to its own needs. */
   readonly needs: Needs;
   /** Whether the filter can drop some of the samples of a row. */
   readonly dropsSamples: boolean;
   readonly selector: SampleSelector;
   readonly #tests: StackTest[] = [];
-  /** All pages of a dataset have the same stack traces. */
+  /** Caches the result of `stacks`, because all pages of a dataset have the same stack traces. */
   readonly #kept = new WeakMap<object, Uint8Array>();
   #matchedTotal = 0;
 
@@ -33,7 +33,9 @@ export class SampleFilter {
     const hasSpans = spanIds.length + traceIds.length > 0;
     if (withFunctions.length + withoutFunctions.length > 0) {
       const groups = [...withFunctions.map((name) => [name]), withoutFunctions];
-      // The bits of all wanted functions are set, and the next bit, for unwanted ones, is clear.
+      // Each group has a bit, which is set if the stack contains one of its functions. A stack
+      // passes if all bits for `withFunctions` are set, and the last, for `withoutFunctions`, is
+      // clear.
       this.#tests.push({
         matcher: StackMatcher.containing(groups, tables),
         wanted: 2 ** withFunctions.length - 1,

@@ -34,7 +34,8 @@ export function selectRows(
  * Filters `selected` down to the rows whose profile ID is in `profileIds`. If `profileIds` is
  * empty, all rows are kept.
  *
- * @param labeled - has a 1 for each series whose rows are kept in any case.
+ * @param labeled - has a 1 for each series whose label `profile_id` is one of the IDs. All of its
+ *   rows are kept.
  */
 export function selectProfiles(
   rows: RowColumns,
@@ -62,8 +63,9 @@ export function sameBytes(
 }
 
 /**
- * A rollup is a downsampled copy of other blocks. So that no profile counts twice, this keeps a
- * rollup's rows within the times that rollups serve, or a block's outside them, in place.
+ * A rollup is a downsampled copy of other blocks. So that no profile counts twice, the request
+ * lists the times that are read from rollups. Of a rollup, this keeps the rows within those times,
+ * and of any other block, the rows outside them. It overwrites `selected`.
  */
 export function rowsServedBy(
   { timeMs }: RowColumns,

@@ -89,6 +89,7 @@ export class SumSelector {
     const { downsampling, matchers, deletions } = this.#request;
     if (!downsampling?.[kind] || !hasSection(meta, kind)) return undefined;
     const touching = deletionsTouching(meta, deletions.get(block) ?? []);
+    // Sums cannot honor a real deletion. The number 0 marks an overlap, which is explained below.
     if (touching.some(({ number }) => number > 0)) return undefined;
     const sums = await source.sums(kind, signal);
     const { index: stored, rows, droppedLabels } = sums;
@@ -128,6 +129,7 @@ function wholeMinutes(sums: Selection, { startMs, endMs, proration }: LeafReques
   const partialMinutes = new Set<number>();
   const touching = sums.selected.filter((row) => {
     const [firstMs, lastMs] = [rows.firstTimeMs![row]!, rows.timeMs[row]!];
+    // The latest time that the last profile in this sum may cover.
     const reachMs = lastMs + meanDurationMs(rows, row) + DURATION_BUCKET_MS;
     if (lastMs < startMs || firstMs > endMs) return false;
     if (proration && (reachMs <= proration.startMs || firstMs > proration.endMs)) return false;
@@ -186,7 +188,8 @@ async function visibleSums(
     detailed === sums
       ? (row) => visibleShare(rows, row, spans)
       : sharesFrom(detailed, spans, { sums, intervalMs: source.isRollup ? HOUR_MS : MINUTE_MS });
-  // We copy the cached totals. The CPU time of one pod is below 2^52, so only `low` changes.
+  // The totals are cached, so we change a copy. `low` holds their lowest 52 bits, which is enough
+  // for the CPU time of one pod.
   const low = rows.total.low.slice();
   let count = 0;
   for (let i = 0; i < selected.length; i++) {

@@ -20,8 +20,8 @@ interface MatchRule {
 }
 
 /**
- * Matches stack traces against function names. It examines each node of a table once, however many
- * datasets contain it.
+ * Matches stack traces against function names. It examines each node of a call table once, however
+ * many datasets contain it.
  */
 export class StackMatcher {
   readonly #rule: MatchRule;
@@ -124,8 +124,8 @@ export function frameTests(filter: StackFrameFilter, tables: SharedTables): Stac
   const isExcluded: NameTest = (name) => names.has(name) || patterns.some((finds) => finds(name));
 
   const tests: StackTest[] = [];
-  // Each condition takes a bit, so we may need several matchers. The first also has an exclusion
-  // bit.
+  // Each condition takes a bit, so we may need several matchers. The first also has a bit for
+  // `isExcluded`, which must stay 0.
   for (let start = 0; start < required.length; start += MAX_MATCH_BITS - 1) {
     const some = required.slice(start, start + MAX_MATCH_BITS - 1);
     const matcher = StackMatcher.matching(start === 0 ? [...some, isExcluded] : some, tables);

@@ -5,12 +5,15 @@ import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { Needs, IndexedStacks, Selection } from "../selection.ts";
 import { type LeafTables, SharedSymbols } from "./shared-tables.ts";
 
-/** A dataset with more samples has several pages, so it is not read ahead. */
+/** A dataset with more samples is stored in several pages, so it is not read ahead. */
 const SMALL_SAMPLES = 2 ** 18;
 
 type Table = CallTable | SharedSymbols;
 
-/** Interns the stack traces of datasets: in the shared tables if they fit, or else in their own. */
+/**
+ * Interns the stack traces of datasets: in the tables that all datasets of the thread share if they
+ * fit, or else in a table for the one dataset.
+ */
 export class DatasetStacks {
   /** The arenas of subsamples that have been read, kept for later ones to reuse. */
   readonly spareArenas: Arena[] = [];
@@ -50,8 +53,12 @@ export class DatasetStacks {
     };
   }
 
-  /** We cache the numbers in a shared table rather than the symbols, which are much larger. */
+  /**
+   * Adds a dataset's stack traces to a shared table, or returns undefined if they don't fit. We
+   * cache each one's entry number (`numberOf`) rather than the symbols, which are much larger.
+   */
   async #shared<T extends Table>(table: T, source: DatasetSource, signal: AbortSignal) {
+    // The dataset has none of the IDs that the query looks for, so no sample will be read.
     if (source.lacksIds) return { table, isShared: true, numberOf: new Uint32Array(1) };
     if (source.size.stacktraceCount > this.#tables.tables.limits.smallStacks || !this.#hasCapacity(table))
       return undefined;

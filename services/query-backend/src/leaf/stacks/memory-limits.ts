@@ -3,14 +3,17 @@ export const DEFAULT_WORKING_BYTES = 512 * 2 ** 20;
 
 /** How a query thread divides its working memory. */
 export interface MemoryLimits {
-  /** A shared table takes no more datasets once it has this size. */
+  /**
+   * A thread merges the stack traces of many datasets (what a block has of one service) into shared
+   * tables. A table takes no more datasets once it has this size.
+   */
   readonly tableBytes: number;
   /**
    * A dataset with at most this many stack traces is small. Small datasets are read ahead and
    * merged into the shared tables. Large ones are read one at a time, and have tables of their own.
    */
   readonly smallStacks: number;
-  /** The number of nodes or sums that a query keeps between datasets. */
+  /** The number of call tree nodes or sums that a query keeps between datasets. */
   readonly maxBufferedNodes: number;
   /** The most nodes that a query can work on at once. */
   readonly maxNodes: number;

@@ -53,7 +53,10 @@ export class SharedTables {
   }
 }
 
-/** The thread's tables, and the two that this leaf uses even if the thread drops them. */
+/**
+ * The thread's tables, and the two that a leaf (one backend's share of a query) keeps using even if
+ * the thread drops them.
+ */
 export interface LeafTables {
   readonly tables: SharedTables;
   readonly calls: CallTable;

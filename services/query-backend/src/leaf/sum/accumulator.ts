@@ -7,12 +7,12 @@ import type { Needs, Selection } from "../selection.ts";
 /** One case of `Report` in `query.proto`. Fields that have their default may be left out. */
 export type LeafReport = NonNullable<MessageInitShape<typeof ReportSchema>["report"]>;
 
-/** Collects the result of one query over several datasets. */
+/** Collects the result of one query over several datasets (what a block has of one service). */
 export interface Accumulator {
   readonly needs: Needs;
   /**
-   * Adds a dataset, or each page of it if the query reads samples and rows are selected. Returns
-   * the number of samples read.
+   * Adds a dataset. If the query reads samples and selects any profiles, this is called once for
+   * each page (Parquet row group) of the samples. Returns the number of samples read.
    */
   add?(selection: Selection): number;
   /** Called after the last page of a dataset. */
@@ -28,6 +28,9 @@ export interface Accumulator {
    * @throws {InvalidArgumentError} if the report exceeds `limit`.
    */
   report(limit: ResponseLimit): LeafReport;
-  /** Called after `report` for an estimate. Returns the sums that passed the filters. */
+  /**
+   * Called after `report` if the result is estimated from a subset of the samples. Returns the sums
+   * that passed the filters.
+   */
   matched?(): MatchedSum[];
 }

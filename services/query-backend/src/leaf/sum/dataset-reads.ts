@@ -31,10 +31,13 @@ export interface ReadPlan {
   readonly postponed: Map<DatasetMeta, Postponed>;
 }
 
-/** These rows are read ahead. Duplicate profiles are dropped later, when the dataset is summed. */
+/**
+ * The rows of a dataset, which are read ahead of summing. Duplicate profiles are dropped later,
+ * when the dataset is summed.
+ */
 export interface SelectedRows {
   readonly selection: Selection;
-  /** The sums of some minutes, whose single rows are not in `selection`. */
+  /** Stored per-minute sums. The individual rows of those minutes are left out of `selection`. */
   readonly minutes?: Selection;
   readonly lookup?: CacheLookup | undefined;
   /** Present for a small dataset whose result is not cached. */
@@ -43,7 +46,10 @@ export interface SelectedRows {
   readonly withoutDuration?: Uint32Array;
 }
 
-/** A leaf keeps this for its second pass over a dataset whose rows state no duration. */
+/**
+ * A dataset whose rows state no duration is summed in a second pass, after the durations have been
+ * inferred from all datasets. This is what the first pass leaves for it.
+ */
 export interface Postponed {
   /** The selected rows, without duplicate profiles. */
   readonly selected: Uint32Array;
@@ -216,7 +222,7 @@ async function* selectedPages(
     };
 }
 
-/** Yields the only page of a subsample, and then passes its arena on. */
+/** Yields the only page of a subsample, and then frees its arena for another dataset. */
 function* pageIn(arena: Arena, page: Selection, { spareArenas }: DatasetStacks): Generator<Selection> {
   yield page;
   arena.reset();

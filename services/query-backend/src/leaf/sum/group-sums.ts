@@ -11,6 +11,7 @@ export class GroupSums {
   count = 0;
   #positions = new Uint32Array(0);
 
+  /** Adds the samples of a row (one profile of one series), and returns how many it has. */
   addRow(group: number, page: StackPage, row: number): number {
     const length = page.rows.firstSample[row + 1]! - page.rows.firstSample[row]!;
     this.#open(group, length, page.table.count).addRow(page, row);
@@ -22,7 +23,10 @@ export class GroupSums {
     for (const [group, sums] of groups) this.#open(group, sums.count, tableCount).addAll(sums, numberOf);
   }
 
-  /** Leaves one sum for each stack trace of a group. Returns those of all groups in turn. */
+  /**
+   * Leaves one sum for each stack trace of a group. Returns the stack traces of all groups, one
+   * group after another.
+   */
   compact(): Uint32Array {
     for (const sums of this.groups.values()) this.#counting(sums, () => sums.compact(this.#positions));
     const used = new Uint32Array(this.count);
@@ -48,8 +52,10 @@ export class GroupSums {
   }
 }
 
+/** A page of a dataset's samples, with the table in which its stack traces are numbered. */
 export interface StackPage extends SampledDataset {
   readonly table: { readonly count: number; view(): Symbols };
+  /** Whether the thread's datasets share `table`, or this dataset has its own. */
   readonly isShared: boolean;
 }
 

@@ -10,7 +10,10 @@ import type { DatasetSource } from "../fetch/dataset-source.ts";
 
 import { readsSamples, type Selection } from "../selection.ts";
 
-/** Hands the datasets of a leaf to its queries, in order, and each profile only once. */
+/**
+ * Hands the datasets of a leaf (one backend's share of a query) to the accumulators of its queries,
+ * in order. A profile that is stored in several datasets is handed over only once.
+ */
 export class LeafSums {
   /** See `Usage` in `query.proto`. Its counts become BigInts only at the end of the leaf. */
   readonly usage = {
@@ -29,6 +32,7 @@ export class LeafSums {
     this.#accumulators = accumulators;
     this.#plan = plan;
     // A rollup (a downsampled copy) replaces all blocks of its time, so it can have no duplicates.
+    // An empty time range keeps it from overlapping any other dataset.
     const metas = sources.map(({ meta, isRollup }) =>
       isRollup ? { ...meta, minTimeMs: Infinity, maxTimeMs: -Infinity } : meta,
     );
@@ -79,7 +83,8 @@ export class LeafSums {
     const isReadAhead = read.pages && selected.length === withDuplicates.length;
     const pages = isReadAhead ? read.pages : await readPages(source, selection, stacks, signal);
     const [result] = await this.#addPages(selection, pages, signal);
-    // If the frames could not be named, the result must not be cached as if they had been.
+    // A failed symbolization changes `symbolizationKey`. The result then lacks function names, and
+    // must not be cached under the original key.
     if (result && lookup?.symbolizationKey === source.symbolizationKey)
       results!.keep(lookup, selection, result);
   }

@@ -8,6 +8,7 @@ import type { IndexedStacks, Selection } from "../selection.ts";
  * sample makes summing 10% slower.
  */
 const WORD = 2 ** 52;
+/** A sum is `high * WORD + low`. This is the `high` of the largest sum, 2^63 - 1. */
 const LARGEST_HIGH = 2 ** 11 - 1;
 
 /** The columns and filters that are needed to sum the samples of a dataset. */
@@ -27,9 +28,9 @@ export interface NonZeroSums extends ExactColumn {
 }
 
 /**
- * The shared table has the stacks of every service that was queried, so allocating a sum for each
- * would cost more than summing a query's own samples. A finished query therefore leaves its zeroed
- * sums here for the next one, unless they are garbage collected first.
+ * A call table that queries share has the stacks of every service that was queried, so allocating a
+ * sum for each would cost more than summing a query's own samples. A finished query therefore
+ * leaves its zeroed sums here for the next one, unless they are garbage collected first.
  */
 let spare: WeakRef<SampleSums> | undefined;
 
@@ -93,7 +94,7 @@ export class SampleSums {
   }
 
   /**
-   * Adds sums, and returns their number. Call {@link reserve} first.
+   * Adds sums, and returns how many were given. Call {@link reserve} first.
    *
    * @param kept - has a 0 for each sum that is left out.
    */

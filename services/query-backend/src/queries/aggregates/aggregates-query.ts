@@ -21,7 +21,8 @@ import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 
 /**
  * Sums samples by aggregate and stack trace. An aggregate holds the profiles with the same grouping
- * labels, instance group and time bucket. See `AggregatesQuery` in `query.proto`.
+ * labels, instance group (one or more of a service's instances, see `InstanceGrouper`) and time
+ * bucket. See `AggregatesQuery` in `query.proto`.
  */
 export function aggregatesAccumulator(
   query: AggregatesQuery,
@@ -39,6 +40,7 @@ export function aggregatesAccumulator(
   };
 }
 
+/** Returns a filter that keeps only the rows in `sample`, a random subset of the profiles. */
 function sampler(sample: ProfileSample): Needs["chooseRows"] {
   return ({ timeMs, profileId }, selected) =>
     selected.filter((row) => isSampled(sample, timeMs[row]!, profileId, 16 * row));
@@ -84,7 +86,7 @@ class Aggregator {
   readonly #aggregateOfSet: number[] = [];
   /** The sums by the stack traces of `#symbols`. Each aggregate is a group. */
   readonly #sums = new GroupSums();
-  /** The sums of the current dataset, if it has a table of its own. */
+  /** The sums of the current dataset, if its stack traces are not in the shared `#symbols`. */
   #own: { readonly table: StackPage["table"]; readonly sums: GroupSums } | undefined;
   #hasHighCardinalityLabel = false;
 
@@ -113,7 +115,7 @@ class Aggregator {
     return this.#addRows(selection.index, page, mostlyWithin(selection.intervals!, selected, proration));
   }
 
-  /** Of a dataset's own table, only the stack traces that have a sum are kept. */
+  /** Moves the sums in `#own` to `#sums`, and the stack traces that they use to `#symbols`. */
   endDataset(): void {
     if (!this.#own) return;
     const { table, sums } = this.#own;
@@ -243,7 +245,8 @@ class Aggregator {
       }
       firstSample[number + 1] = start + sums.count;
     }
-    // The weighted aggregate is always the first, and repeats the others.
+    // The weighted aggregate is always the first. It covers the same samples as the others, so
+    // it alone counts toward the matched total.
     const isWeighted = this.#proration && !this.#query.sample;
     this.#filter.countMatched(isWeighted ? { low: total.low.subarray(0, 1), high: total.high } : total);
     const profileCounts = new Uint32Array(aggregates.length);

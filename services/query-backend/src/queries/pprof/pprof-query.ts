@@ -23,8 +23,9 @@ interface StackSums extends NonZeroSums {
 }
 
 /**
- * Sums the selected samples by stack trace. Small datasets add up in the shared table. Each large
- * one is shortened and added to the result, which therefore grows only with the final response.
+ * Sums the selected samples by stack trace. Small datasets are summed in the symbol table that the
+ * thread shares among datasets. A large one has its own table, so its stacks are shortened as
+ * `query.shortening` says and merged into the result, which thus grows only with the response.
  */
 export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }: LeafTables): Accumulator {
   const filter = new SampleFilter(query.selector, tables);
@@ -41,7 +42,7 @@ export function pprofAccumulator(query: PprofQuery, { tables, symbols: shared }:
   };
   const reducer: Reducer<NonZeroSums | StackSums> = {
     identity: [shared.id, filter.selector],
-    // With a table of its own, a result would hold all the symbols of its dataset.
+    // Don't cache sums that have their own symbol table, which holds all symbols of the dataset.
     isCached: (sums) => !("symbols" in sums),
     read: (page) => ofDataset.addPage(page, page.stacks!, filter),
     finish: ({ stacks }) => ({
@@ -124,7 +125,7 @@ function columnsOf({ symbols: all, numbers, low, high }: StackSums): ProfileColu
 
 /* Each function here implements one `shortening` of `PprofQuery` in `query.proto`. */
 
-/** Adds a shorter form of each of the `stacks` to `short`, and returns the nodes of these. */
+/** Adds a shorter form of each of the `stacks` to `short`, and returns their nodes in `short`. */
 export type Shorten = (symbols: Symbols, stacks: Uint32Array, short: PrefixTree) => Uint32Array;
 
 /**
@@ -170,6 +171,7 @@ const binariesOnly: Shorten = ({ stacktraces, locations, mappings }, stacks, sho
   const { parent, location } = stacktraces;
   const { mapping, firstLine } = locations;
   const isWanted = withAncestors(parent, stacks);
+  // For each mapping, the first named and the first unnamed location stand in for all others.
   const standIns = new Uint32Array(2 * mappings.flags.length);
   const shortNode = new Uint32Array(parent.length);
   for (let stack = 1; stack < parent.length; stack++) {

@@ -23,7 +23,7 @@ export function profilesAccumulator(
 }
 
 interface Profile {
-  /** The number that `ProfileCounter` gave to the set of this profile's rows. */
+  /** The number that `ProfileCounter` gave to this profile. It calls a profile's rows a set. */
   readonly set: number;
   /** The ID column of a dataset, and the row that has this profile's ID. */
   readonly ids: Uint8Array;

@@ -17,7 +17,7 @@ export function heatmapAccumulator(query: HeatmapQuery): Accumulator {
   };
 }
 
-/** The maximum number of cells per leaf. No screen could show more cells than this. */
+/** The maximum number of cells per leaf (a backend's share of a query). No screen shows more. */
 const MAX_CELLS = 250_000;
 
 interface Cell {

@@ -1,8 +1,8 @@
 /*
  * An observation is the total value of one profile, or of one span within a profile. Heatmaps count
  * observations, and the largest observations serve as exemplars. A profile with sample labels is
- * stored as several rows, so an observation is complete only after the whole leaf has been read.
- * The planner never divides the rows of a profile among leaves.
+ * stored as several rows, so an observation is complete only after the whole leaf (the blocks of
+ * one backend call) has been read. The planner never divides the rows of a profile among leaves.
  */
 import { create } from "@bufbuild/protobuf";
 import { grown, WORD, type ExactColumn } from "@hearth/columns";
@@ -43,7 +43,10 @@ export interface ObservedDataset {
   readonly includes: SamplePredicate;
 }
 
-/** The label sets that are derived from one series, as numbers in `#labelSets`. */
+/**
+ * Three parts of the labels of one series, as numbers in `#labelSets`: the `groupBy` labels, the
+ * service name, and all labels that are not in `groupBy`.
+ */
 interface Origin {
   readonly group: number;
   readonly service: number;
@@ -141,8 +144,9 @@ export class Observations {
   }
 
   /**
-   * Returns a function that finds the label sets of a series. It returns undefined if sampling at
-   * ingestion has removed the series' stack traces, because such profiles are useless as exemplars.
+   * Returns a function that finds the label sets of a series. It returns undefined for a series
+   * marked `__sampled__`, whose stack traces were dropped at ingestion. Such profiles are useless
+   * as exemplars.
    */
   #originsIn(index: SeriesIndex): (series: number) => Origin | undefined {
     const sampled = index.columns.find(({ name }) => name === "__sampled__");

@@ -14,7 +14,10 @@ import {
 import type { ResponseLimit } from "@hearth/runtime";
 import { PairInterner } from "@hearth/symbols";
 
-/** The points of a leaf's time series. A point is a number for a group and a time bucket. */
+/**
+ * The points of the time series of one leaf (a backend's share of a query). Each pair of a group
+ * (one series of the result) and a time bucket gets a point number, which indexes the arrays.
+ */
 export class Points {
   readonly steps: Steps;
   readonly functionCount: number;
@@ -96,7 +99,7 @@ export function stepsOf({ originMs, stepMs }: TimeSeriesQuery | HeatmapQuery): S
   return { originMs: Number(originMs), stepMs: Number(stepMs) };
 }
 
-/** Returns the index of the time bucket that contains `timeMs`. */
+/** Returns the index of the time bucket that contains `timeMs`. Bucket 0 ends at `originMs`. */
 export function timeBucket(timeMs: number, { originMs, stepMs }: Steps): number {
   return Math.max(0, Math.ceil((timeMs - originMs) / stepMs));
 }

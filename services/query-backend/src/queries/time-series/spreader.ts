@@ -16,7 +16,10 @@ import type { Points } from "./points.ts";
 /** With a tiny step, a few profiles could make any number of points. Each takes about 50 bytes. */
 const MAX_POINTS = scaledLimit(2 ** 23);
 
-/** Divides rows among the points of their interval. A gauge is multiplied by the time it covers. */
+/**
+ * Divides each row among the points whose time buckets overlap the time that the row stands for.
+ * The value of a gauge is multiplied by the length of that time.
+ */
 export class Spreader {
   readonly presence: Presence = new Presence();
   readonly #query: TimeSeriesQuery;
@@ -124,6 +127,7 @@ function newProfiles(profiles: ProfileCounter, rows: RowColumns, row: number, gr
 /** A pause of up to this share of a profile's interval is only jitter. */
 const JITTER_SHARE = 0.01;
 
+/** A period of time, not a span of a trace. */
 type Span = [startMs: number, endMs: number];
 
 /**

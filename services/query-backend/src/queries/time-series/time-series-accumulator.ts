@@ -64,8 +64,9 @@ type Matches = Int32Array | Uint8Array;
 type MatchStacks = (calls: IndexedStacks<CallTree>) => Matches;
 
 /**
- * Adds filtered samples to time series. The result of a dataset has sums by row rather than by
- * point, so it stays valid when the next refresh has other time buckets.
+ * Adds filtered samples to time series. The cached result of a dataset has sums by row (one profile
+ * of one series) rather than by point, so it stays valid when a refreshed chart has other time
+ * buckets.
  */
 class RowReducer implements Reducer<RowSums[]> {
   readonly identity: unknown;
@@ -138,7 +139,10 @@ class RowReducer implements Reducer<RowSums[]> {
   }
 }
 
-/** Maps a stack trace to 1 plus the index of the function that it counts toward, or to 0. */
+/**
+ * Maps a stack trace to 1 plus the index of the one function that it counts toward, or to 0. That
+ * is usually the last function of the user's own code on the stack, as defined by `rules`.
+ */
 function ownFunctionMatcher(
   functions: readonly string[],
   rules: PairRules,
@@ -216,9 +220,10 @@ interface Group {
 }
 
 /**
- * Sums the matching samples of each series in a chart that is estimated from subsamples. The margin
- * of error depends on these sums. The chart's points cannot tell that: they may be weighted by
- * time, and a series without retained samples has none.
+ * Sums the matching samples of each series in a chart that is estimated from subsamples (stored
+ * random selections of the samples). The margin of error depends on these sums. They cannot be
+ * derived from the chart's points, which may be weighted by time, and are missing for a series
+ * without retained samples.
  */
 class MatchedSeries {
   readonly #query: TimeSeriesQuery;

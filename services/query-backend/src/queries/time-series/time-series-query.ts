@@ -14,7 +14,7 @@ import { Spreader } from "./spreader.ts";
 export class TimeSeriesSum {
   readonly #query: TimeSeriesQuery;
 
-  /** Numbers the groups, and also the services. */
+  /** Gives a number to each group's label set, and also to each service's name. */
   readonly #labelSets = new LabelSetTable();
   /** The groups that have a row. */
   readonly #groups = new Set<number>();

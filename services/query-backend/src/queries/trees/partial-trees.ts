@@ -15,6 +15,9 @@ export interface PartialTree extends CallTree {
 
 export interface PartialTreesOptions {
   readonly filter: SampleFilter;
+  /**
+   * The table of call tree nodes that the thread's small datasets share. Large ones have their own.
+   */
   readonly shared: CallTable;
   /** Whether each partial tree has only one service. Otherwise, `onTree` gets an empty name. */
   readonly byService: boolean;

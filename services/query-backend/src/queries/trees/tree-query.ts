@@ -17,7 +17,7 @@ import {
 } from "./tree-views.ts";
 import type { LeafTables } from "../../leaf/stacks/shared-tables.ts";
 
-/** The frontend lays out the flame graph of a larger tree, because it reserves memory for that. */
+/** A larger tree is drawn by the frontend instead of here, because it reserves memory for that. */
 const MAX_DRAWN_NODES = 2 ** 18;
 
 /**

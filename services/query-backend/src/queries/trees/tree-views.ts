@@ -1,4 +1,7 @@
-/* Each function here turns a partial tree into the trees of one `TreeView` in `query.proto`. */
+/*
+ * Each function here turns a partial tree (the call tree of some of the queried datasets) into the
+ * trees of one `TreeView` in `query.proto`.
+ */
 import type { FunctionTree } from "@hearth/analysis";
 import type { ExactColumn } from "@hearth/columns";
 import { PrefixTree, type StringColumn } from "@hearth/symbols";
@@ -10,6 +13,7 @@ export interface PartialFunctionTree extends FunctionTree {
   readonly self: ExactColumn;
 }
 
+/** Identifies each frame by its name alone. */
 export function nameView({ frames, frame, ...rest }: PartialTree): SketchInput {
   const name = new Uint32Array(frame.length);
   for (let node = 1; node < name.length; node++) name[node] = frames.name[frame[node]!]!;
@@ -28,7 +32,10 @@ export function namedView(partial: PartialTree): SketchInput {
   return { ...nameView(partial), parent, self: sumsByNode(self, nodeOf, nodeOf.length) };
 }
 
-/** The service becomes the only child of the root, so all other nodes move up by one. */
+/**
+ * Identifies each frame by its name and file. The service becomes node 1, the only child of the
+ * root, so the indexes of all other nodes rise by one.
+ */
 export function frameView({ frames, frame, self, ...partial }: PartialTree, service: string): SketchInput {
   const [parent, name] = [new Uint32Array(frame.length + 1), new Uint32Array(frame.length + 1)];
   for (let node = 1; node < frame.length; node++) parent[node + 1] = partial.parent[node]! + 1;

@@ -18,13 +18,15 @@ interface Group extends Tally {
   readonly sums: number[];
   readonly counts: number[];
   endMs: number;
+  /** The number of profiles, whatever their share within the range. */
   wholeCount: number;
   /** The sum of the profiles' durations. */
   durationSumMs: number;
 }
 
 /**
- * Measures totals from sums by minute. They store counts and durations, so no rows are buffered.
+ * Measures usage from the sums per minute that blocks store. These sums include the profiles'
+ * counts and durations, so we need not buffer rows to infer the durations.
  */
 export class MinuteUsage {
   readonly #query: UsageQuery;
@@ -70,6 +72,7 @@ export class MinuteUsage {
     const known = this.#groups.get(labels);
     if (known) return known;
     const count = (this.#subgroupCounts[main] = (this.#subgroupCounts[main] ?? 0) + 1);
+    // If a service has too many versions, for example, the rest share the group of the service.
     if (count > MAX_SUBGROUPS && labels !== main) return this.#groupOf(main, main);
     checkGroupCount(this.#groups.size + 1, this.#query);
     const zeros = Array<number>(this.#query.stepCount).fill(0);

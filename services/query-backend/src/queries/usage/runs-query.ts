@@ -6,6 +6,7 @@ import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import { valueAt } from "../time-series/observations.ts";
 import { encodeUsage } from "./encode-usage.ts";
 
+/** The series that have the same values of the `groupBy` labels. */
 interface Group {
   total: number;
   /** The recorded time spans of profiles that state a duration, and of summed rows in rollups. */
@@ -22,7 +23,7 @@ interface Group {
 const ASSUMED_DURATION_MS = { min: 15_000, max: 60_000 };
 /** This limits the size of a report, however often its programs were idle. */
 const MAX_GAPS = 10_000;
-/** Short pauses add up, so a sum whose profiles cover this share of it counts as having no gap. */
+/** Short pauses add up, so a summed row counts as gapless if profiles cover this share of it. */
 const GAPLESS_SHARE = 0.9;
 
 /** Finds the times at which each group of series was recorded. It reads no samples. */
@@ -55,7 +56,8 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
         if (isRollup) addSum(group, rows, row);
         else if (!resolutionMs && durationMs > 0) addRun(group, timeMs, timeMs + Math.ceil(durationMs));
         else if (!resolutionMs) group.bareTimestampsMs.add(timeMs);
-        // Sample labels split a sum into several rows, of which only the first may count.
+        // Sample labels split the sum of the same profiles into several rows, and we count only the
+        // first. `sums.add` returns the next unused number, `sumCount`, only for that row.
         else if (sums.add(rows, row, number) === sumCount) {
           sumCount++;
           const buckets = group.buckets.get(resolutionMs) ?? new Map<number, number>();
@@ -89,7 +91,7 @@ function addRun({ runs }: Group, startMs: number, endMs: number): void {
 
 /**
  * A summed row tells how much of its time had no profiles, but not when. We put that gap into its
- * middle, so that the right amount of another source's profiles fills it.
+ * middle, so that the right amount of profiles from another profiler, such as eBPF, fills it.
  */
 function addSum(group: Group, rows: RowColumns, row: number): void {
   const durationMs = meanDurationMs(rows, row) || ASSUMED_DURATION_MS.max;

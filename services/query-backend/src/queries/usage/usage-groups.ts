@@ -8,7 +8,7 @@ import type { UsageQuery } from "@hearth/proto/hearth/query/v1";
 /** The limit on the groups per value of the first label, such as the versions of one service. */
 export const MAX_SUBGROUPS = 200;
 
-/** The limit on the number of steps in all groups together. A step takes 16 bytes. */
+/** The limit on the number of time steps in all groups together. A step takes 16 bytes. */
 const MAX_REPORTED_STEPS = 4_000_000;
 
 /** @throws {InvalidArgumentError} if the report would be too large with this many groups. */
@@ -67,7 +67,10 @@ function byLabels<Series extends { readonly labels: Labels }>(
 export class InstanceGroups {
   readonly #common = new Map<string, Label[]>();
 
-  /** Returns a function that gives each series the labels of its group, which may shrink later. */
+  /**
+   * Returns a function that gives each series the labels of its group. The group's series share
+   * that array, and later calls remove the labels on which they differ.
+   */
   labeler(index: SeriesIndex): (position: number) => Labels {
     const names = index.columns.map(({ name }) => name).filter((name) => !name.startsWith("__"));
     const identifying = identifyingLabels(names);
@@ -81,7 +84,9 @@ export class InstanceGroups {
     };
   }
 
-  /** Returns a sample of the groups, each keyed by its labels as a JSON object. */
+  /**
+   * Returns the groups, or a subset if there are many, each keyed by its labels as a JSON object.
+   */
   group<Series extends { readonly labels: Labels }>(series: readonly Series[]): Map<string, Series[]> {
     const groups = Map.groupBy(series, ({ labels }) => labels);
     const sampled = sampleInstances(groups, ([labels]) => instanceKey(recordOf(labels)));

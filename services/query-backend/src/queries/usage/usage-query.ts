@@ -46,8 +46,9 @@ interface Rows {
   readonly endsMs: number[];
   readonly sumIntervalsMs: number[];
   readonly weights: number[];
-  /** For each row, the number that `ProfileCounter` gave its profile ID, and its profile count. */
+  /** For each row, its set: a number that `ProfileCounter` gives to all rows of a profile. */
   readonly sets: number[];
+  /** For each row, the number of profiles that contributed to it. */
   readonly inRows: number[];
 }
 
@@ -59,7 +60,10 @@ interface Series {
   maxDurationMs: number;
   /** A number for the series' service and profile type, within which profile IDs are unique. */
   readonly scope: number;
-  /** The `LabelSetTable` number of its public labels, if its type is totaled by label value. */
+  /**
+   * The `LabelSetTable` number of its public labels (those without the prefix `__`). Set only for
+   * the query's `talliedType`, whose usage is tallied: totaled by label value.
+   */
   readonly tallied: number | undefined;
   /** The positions of its first and last row among all rows. */
   readonly firstRow: number;
@@ -125,7 +129,9 @@ export class UsageSum {
       this.#rows.firstsMs.push(firstMs);
       this.#rows.startsMs.push(startMs);
       this.#rows.endsMs.push(endMs);
-      // A rollup's profiles still exist in other blocks, but downsampled data has only its sums.
+      // A rollup is a summed copy whose profiles still exist in other blocks, so we report their
+      // upload interval. Of other downsampled data, only the sums are left, so we report its
+      // resolution.
       this.#rows.sumIntervalsMs.push(
         isRollup ? intervals.effectiveDurationMs || DEFAULT_INTERVAL_MS : resolutionMs,
       );

@@ -13,9 +13,15 @@ interface AggregatesAndUsage {
   readonly usage: UsageReports;
   /** The same usage in one step, grouped by the labels that describe a build. */
   readonly builds: UsageReports;
-  /** If the aggregates are only a sample, the total of all selected samples. */
+  /**
+   * If the aggregates cover only a random choice of the selected profiles, the total of all
+   * selected profiles, to which they are scaled.
+   */
   readonly sampledTotal: number | undefined;
-  /** If the aggregates are an estimate, the most that one retained sample stands for. */
+  /**
+   * If the aggregates are estimated from some samples of each profile, the largest value that one
+   * such sample stands for.
+   */
   readonly samplingInterval?: number;
 }
 

@@ -35,7 +35,7 @@ export interface DetectionTask extends KnownResults {
   readonly usage: UsageReports;
   /** The totals over time of exactly the requested range, by service and profile type. */
   readonly displayed?: UsageReports & { readonly divisorMs: number };
-  /** See `SourcePreference.replaced`. */
+  /** Maps each service whose eBPF profiles were left out to the service that replaced them. */
   readonly replaced?: ReadonlyMap<string, string>;
   readonly options: Omit<ChangeOptions, "grid">;
   /** The encoding of the `ListChanges` response. Without it, the regressions are returned. */
@@ -169,7 +169,10 @@ export function chooseSidesOf({ request, a, b }: SidesTask): ChosenSides {
   return chooseSides(request, { a: instancesOf(a), b: instancesOf(b) }, a.grid);
 }
 
-/** This is the code of `CompareProfiles`, so a finding's selections reproduce its numbers. */
+/**
+ * Compares two selections with the same code as the `CompareProfiles` RPC, so a user who compares a
+ * finding's selections gets the same numbers.
+ */
 export function measurePair({ inputs, ...options }: MeasureTask): Finding {
   const { profileTypeId } = inputs;
   return (
@@ -184,7 +187,11 @@ export function scanAggregates({ scan, aggregates, ...options }: ScanTask): Scan
   });
 }
 
-/** A regression is stored for longer than its check, so it supplies the check once that is gone. */
+/**
+ * Parses the stored records. A regression is kept longer than the check (the comparison) that found
+ * it, and contains a copy. If the original is gone and the copy is still valid, we add the copy.
+ * `ownCode` is a hash of the prefixes that currently define the user's own code.
+ */
 function withTheirChecks(known: DetectionTask["records"], ownCode: string): CheckRecord[] {
   const records = known.map(({ json }) => JSON.parse(json) as CheckRecord);
   const kept = new Set(records.filter(({ type }) => type !== "regression").map(recordId));

@@ -10,7 +10,10 @@ export interface OutliersTask {
   readonly grid: TimeGrid;
   /** The start of the requested range. The grid may start before or after it. */
   readonly fromMs: number;
-  /** Only instances with these label values are reported. */
+  /**
+   * The selector's matchers that name instances, such as `pod="a"`. All instances are compared with
+   * each other, but only the matching ones are reported.
+   */
   readonly picked: readonly Matcher[];
 }
 

@@ -33,7 +33,10 @@ import { decodeTree, FOLDED, roughValues, splitFrameKeys, TreeBuilder, type Tree
 /** For each side (a selection; a comparison has two), one encoded item from each backend. */
 type Reports = readonly (readonly Uint8Array[])[];
 
-/** Either the whole tree of one selection, in `TREE_VIEW_FRAMES`, or what backends made of it. */
+/**
+ * Either the whole call tree of one selection (see `TREE_VIEW_FRAMES` in `query.proto`), or the
+ * totals and graphs to which the backends have reduced it.
+ */
 export type FunctionData = { readonly frames: readonly Uint8Array[] } | ReducedFunctions;
 
 export interface ReducedFunctions {
@@ -42,16 +45,20 @@ export interface ReducedFunctions {
   readonly graphs: Partial<Record<keyof Graphs, Reports>>;
 }
 
+/** What {@link overviewOf} learns from a first look at the largest nodes of the call tree. */
 export interface Overview {
   /** See `TotalsQuery.pair_rules`. */
   readonly rules: Record<string, string>;
-  /** Absent if services are kept apart. */
+  /** Absent if each service is analyzed separately. */
   readonly ownCode?: OwnCode;
   /** The total of each side. */
   readonly totals: readonly number[];
 }
 
-/** A service with fewer nodes in the overview is small, so a backend can make a better guess. */
+/**
+ * A service with fewer nodes in the overview gets no rules. It is small, so a backend can guess its
+ * own code better, from the samples that it reads.
+ */
 const MIN_SERVICE_NODES = 200;
 
 /** Guesses from the heavy nodes which code is the application's own, rather than a library's. */
@@ -218,7 +225,10 @@ interface FrameTree {
   readonly sides: readonly Aggregate[][];
 }
 
-/** Takes out the nodes of the services. The value of a folded node goes to its parent. */
+/**
+ * Merges the reported trees, whose top level has a node for each service, and removes that level.
+ * The value of a folded node (a placeholder for omitted small nodes) goes to its parent.
+ */
 function decodeFrames(reports: Reports): FrameTree {
   const aligned = alignTrees(reports);
   const { names, files } = splitFrameKeys(aligned.names);

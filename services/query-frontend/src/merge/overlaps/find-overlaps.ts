@@ -7,7 +7,7 @@ export interface Overlap {
   readonly serviceName: string;
   /** The service under which the other source stores the same program. */
   readonly preferredService: string;
-  /** Whether the overlaps of this service leave next to nothing of its eBPF profiles. */
+  /** Whether other sources duplicate nearly all of this service's eBPF profiles. */
   readonly isWhole: boolean;
   /** The labels that select the duplicate series. An empty value stands for a missing label. */
   readonly labels: Readonly<Record<string, string>>;
@@ -29,7 +29,8 @@ const WHOLE_SHARE = 0.8;
 /**
  * Finds the eBPF profiles that another source duplicates.
  *
- * @param recordings - CPU time, grouped by `OVERLAP_GROUPS`. Groups may repeat.
+ * @param recordings - CPU time, grouped by `OVERLAP_GROUPS`. `preferred` is that from SDKs and the
+ *   scraper. Groups may repeat.
  */
 export function findOverlaps(recordings: Record<"ebpf" | "preferred", readonly Recording[]>): Overlap[] {
   const ebpf = recordersOf(recordings.ebpf);
@@ -64,7 +65,8 @@ function coverOf(recorder: Recorder, sources: readonly Recorder[]) {
   const [firstMs, lastMs] = [runs[0]!.startMs, runs.at(-1)!.endMs];
   const parts = sources.flatMap((source) => {
     const marginMs = Math.max(MARGIN_MS, source.intervalMs);
-    // A summed row is hidden whole or not at all, so we hide it if at least half is duplicated.
+    // A run with `share < 1` stems from profiles that were summed per time bucket. Queries hide a
+    // bucket's eBPF profiles wholly or not at all, so we hide them if at least half is duplicated.
     const fillsHalf = (run: Run): boolean =>
       run.share === 1 || 2 * recordedMs([run], runs) >= recordedMs([{ ...run, share: 1 }], runs);
     return source.runs
@@ -86,7 +88,8 @@ function conditionsFor(all: readonly ReturnType<typeof coverOf>[]): Condition[] 
   const name = WHERE_LABELS.find((each) => names.includes(each)) ?? "";
   const follows = (pod: (typeof all)[number], times: readonly Run[]): boolean =>
     recordedMs(pod.runs, times) === recordedMs(pod.runs, pod.times);
-  // Sums of minutes have no hosts or executables, so we name those only if they make a difference.
+  // A block's per-minute sums have no labels for hosts or executables, so a condition uses such
+  // labels only if they change what it selects.
   const allTimes = joinRuns(all.flatMap((pod) => pod.times));
   const placeNames = all.every((pod) => follows(pod, allTimes))
     ? ["service_name"]

@@ -1,8 +1,9 @@
 /*
  * An eBPF profiler records every process of a node, including those that an SDK or the scraper
- * records already. The two sources label a pod differently, and may even give it different service
- * names, so we match them by what their labels mean. An SDK never names its executable, and rarely
- * its container or namespace. Its language and its CPU time have to tell us the rest.
+ * records already. Below, a `source` is such an SDK or scraper, whose profiles are `preferred`. It
+ * and the eBPF profiler label a pod differently, and may even give it different service names, so
+ * we match them by what their labels mean. An SDK never names its executable, and rarely its
+ * container or namespace. Its language and its CPU time have to tell us the rest.
  */
 import { joinRuns, limitGaps, recordedMs, type Recording } from "@hearth/analysis/usage";
 import {
@@ -14,7 +15,7 @@ import {
   POD_LABELS,
 } from "@hearth/labels/identity";
 
-/** A group of series from one source, with its CPU time and its recorded time spans (`runs`). */
+/** A group of series from one profiler, with its CPU time and its recorded time spans (`runs`). */
 export interface Recorder extends Recording {
   readonly serviceName: string;
   readonly namespace: string;
@@ -22,12 +23,12 @@ export interface Recorder extends Recording {
   readonly pod: string;
 }
 
-/** These labels tell where the profiler has found a process, in order of preference. */
+/** These labels tell where the eBPF profiler has found a process, in order of preference. */
 export const WHERE_LABELS = [...new Set(["k8s.pod.name", ...POD_LABELS, "host.name"])];
 const EXECUTABLE_LABELS = ["process.executable.name", "process.executable.path"];
 const SDK_LABELS = ["pyroscope_spy", "otel.scope.name", "otel_scope_name"];
 const PLACE_LABELS = ["service_name", ...NAMESPACE_LABELS, ...CONTAINER_LABELS];
-/** The labels by which each side's recordings must be grouped. */
+/** The labels by which the eBPF recordings and the preferred ones must be grouped. */
 export const OVERLAP_GROUPS = {
   ebpf: [...PLACE_LABELS, ...WHERE_LABELS, ...EXECUTABLE_LABELS],
   preferred: [...PLACE_LABELS, ...INSTANCE_LABELS, ...SDK_LABELS],
@@ -42,12 +43,19 @@ const RUNTIMES = [
   /\bphp/u,
   /\bdotnet/u,
 ];
-/** If the profiler saw over this many times a source's CPU time, most of it has no other source. */
+/**
+ * A program is no match if eBPF saw it use over this many times a source's CPU time. Hiding it
+ * would lose CPU time that nothing else has recorded.
+ */
 const MAX_EXCESS = 3;
 /** A source matches a second program in a pod only if the first explains less of its CPU time. */
 const EXPLAINED_SHARE = 0.75;
+/** We assume that eBPF watched a process for this long before and after its profiles. */
 const IDLE_MS = 60_000;
-/** Limits the gaps in a source's recording times the candidates that each is compared with. */
+/**
+ * Bounds the work: the number of gaps in a source's recording, multiplied by the number of
+ * candidates that it is compared with.
+ */
 const MAX_POD_GAPS = 200_000;
 /** Penalties for a candidate program. They multiply the ratio by which its CPU time is off. */
 const PENALTIES = { otherRuntime: 8, otherName: 2, alreadyMatched: 1.25 };

@@ -11,7 +11,10 @@ export interface BinariesTask {
   readonly columns: readonly Uint8Array[];
   /** Whether the columns have a single profile type, so that their values can be added up. */
   readonly hasShares: boolean;
-  /** Also lists fully symbolized binaries. The caller has to check who has named them. */
+  /**
+   * Also lists binaries whose frames all have names. The caller has to check whether those came
+   * from an uploaded debug file or from the profiler.
+   */
   readonly includesNamed: boolean;
 }
 
@@ -59,7 +62,10 @@ export function encodeBinariesResponse({ columns, hasShares, includesNamed }: Bi
   };
 }
 
-/** Returns the binary of each mapping that has unnamed frames, or may have had some. */
+/**
+ * Returns the binary of each mapping that has unnamed frames, or is marked as fully symbolized and
+ * so may have had some.
+ */
 function binariesOf(symbols: Symbols, found: Map<string, Binary>): Map<number, Binary> {
   const { strings, mappings, locations } = symbols;
   const unnamed = unsymbolizedMappings(symbols);

@@ -28,7 +28,7 @@ export interface PprofOptions {
   readonly needsStartLines?: boolean;
 }
 
-/** The profile columns that the backends reported, together with the merge options. */
+/** The profiles that the query backends reported, in columnar form, and the merge options. */
 export interface PprofInput {
   readonly columns: readonly Uint8Array[];
   readonly options: PprofOptions;
@@ -102,6 +102,7 @@ function withoutLines(sum: ProfileSum): ProfileSum {
   return { symbols: builder.build(), values: movedValues(sum, own, builder.stacktraceCount) };
 }
 
+/** Clears the build ID and the addresses of each mapping, unless it has frames without a name. */
 function withoutBuilds(symbols: Symbols): Symbols["mappings"] {
   const { mappings } = symbols;
   const unnamed = new Set(unsymbolizedMappings(symbols));

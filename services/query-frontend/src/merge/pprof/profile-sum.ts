@@ -50,12 +50,12 @@ export function valuedStacktraces({ values }: ProfileSum): Uint32Array {
  * Moves the values in `sum` to their new stack traces. Values that end up on the same stack trace
  * are added together.
  *
- * @param own - the new index for each stack trace returned by `valuedStacktraces(sum)`.
+ * @param newIndexes - the new index for each stack trace returned by `valuedStacktraces(sum)`.
  */
-export function movedValues(sum: ProfileSum, own: Uint32Array, count: number): ExactSums {
+export function movedValues(sum: ProfileSum, newIndexes: Uint32Array, count: number): ExactSums {
   const moved = new ExactSums(count);
   for (const [index, stacktrace] of valuedStacktraces(sum).entries()) {
-    moved.add(own[index]!, sum.values.low[stacktrace]!, sum.values.high?.[stacktrace]);
+    moved.add(newIndexes[index]!, sum.values.low[stacktrace]!, sum.values.high?.[stacktrace]);
   }
   return moved;
 }

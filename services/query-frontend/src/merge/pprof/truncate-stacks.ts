@@ -4,7 +4,7 @@ import { FOLDED_TEXT, isAtLeast, kthLargest, treeTotals } from "@hearth/tree";
 
 import { extended, type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
 
-// How much of a stack trace lies within the nodes that the call tree keeps.
+// How many frames of a stack trace the call tree keeps: none, only the first ones, or all.
 const KEPT_NOTHING = 0;
 const KEPT_START = 1;
 const KEPT_ALL = 2;

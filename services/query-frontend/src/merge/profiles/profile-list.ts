@@ -11,9 +11,9 @@ interface ListedProfile extends Pick<FoundProfile, "timeMs" | "value" | "summedC
 }
 
 /**
- * Merges the backends' `ProfilesReport` messages into a `ListProfilesResponse`. All rows with the
- * same shard and time are in one leaf, so the largest profiles are among the largest of each
- * report.
+ * Merges the backends' `ProfilesReport` messages into a `ListProfilesResponse`. The rows of a
+ * profile have the same shard and time, so a single backend reads them all and knows its full
+ * value. The largest profiles overall are therefore among the largest of each report.
  */
 export function mergeProfileLists(
   encoded: readonly Uint8Array[],

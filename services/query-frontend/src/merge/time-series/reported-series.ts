@@ -14,15 +14,18 @@ const EXEMPLARS = bytesTag(TimeSeriesSchema.field.exemplars.number);
 const PRESENT = bytesTag(TimeSeriesSchema.field.presentMs.number);
 
 /**
- * A fragment is what one report has of one series. It is described by four words: its report, its
- * start and end in that report, and the series' next fragment or 0.
+ * A fragment is what one report has of one series. It is described by four 32-bit words: its
+ * report, its start and end in that report, and the series' next fragment or 0.
  */
 const FRAGMENT_WORDS = 4;
 const START = 1;
 const END = 2;
 const NEXT = 3;
 
-/** The points of a series in the order of the reports. A bucket may occur several times. */
+/**
+ * The points of a series in the order of the reports. A bucket (a step of time) may occur several
+ * times.
+ */
 export interface ReportedPoints {
   readonly buckets: number[];
   readonly sums: number[];
@@ -36,7 +39,8 @@ export interface ReportedPoints {
 /**
  * An index of the series in encoded `TimeSeriesReport` messages. Series with the same labels get
  * one number, without being decoded, so that the few largest of very many are cheap to find. This
- * relies on how backends write a series: labels come first, and numbers are packed.
+ * relies on how backends write a series: labels come first, and repeated numbers use protobuf's
+ * packed encoding.
  */
 export class ReportedSeries {
   readonly #readers: readonly WireReader[];

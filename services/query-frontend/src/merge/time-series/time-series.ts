@@ -92,7 +92,7 @@ export function mergeTimeSeries(
   return { series: build(), isClamped };
 }
 
-/** The size of a point in JSON. Binary responses count it too, and so have the same limit. */
+/** The size of a point in JSON. We assume it for binary responses too, so both have one limit. */
 const POINT_BYTES = 48;
 
 /** Sums the points that have the same bucket, and returns their values in the order of time. */

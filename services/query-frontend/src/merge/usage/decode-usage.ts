@@ -13,6 +13,7 @@ export interface UsageReports {
 export function decodeUsage({ reports }: Pick<UsageReports, "reports">): {
   groups: LabeledUsage[];
   tallies: LabelTally[];
+  /** The number of sample values in the profiles, which tells what reading them would cost. */
   valueCount: number;
 } {
   const decoded = reports.map((report) => fromBinary(UsageReportSchema, report));

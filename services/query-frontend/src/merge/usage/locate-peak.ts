@@ -10,6 +10,7 @@ type TalliedReports = UsageReports & { readonly divisorMs: number };
 export interface PeakTask extends Readonly<Record<"a" | "b", TalliedReports>> {
   readonly profileTypeId: string;
   readonly periods: PeakPeriods;
+  /** Whether the user selected the peak's time, rather than the server searching for it. */
   readonly isSelected: boolean;
 }
 

@@ -16,11 +16,16 @@ import { decodeUsage, type UsageReports } from "../../merge/usage/decode-usage.t
 import { fetchUsage, type UsageQuery } from "../usage/usage-query.ts";
 import type { QueryScope } from "../../plan/query-scope.ts";
 
-/** Selects profiles to sum into aggregates: one per endpoint, instance group and time. */
+/**
+ * Selects profiles to sum into aggregates. There is one aggregate for each endpoint (a kind of
+ * request, such as an HTTP route), group of instances and time bucket.
+ */
 export interface AggregateSelection extends SampleSelection {
-  /** Undefined if all profiles are read. */
+  /** The random subset of the profiles to read, or undefined to read all. */
   readonly sample: ProfileSample | undefined;
-  /** For an estimate, the plan that the caller has opened. */
+  /**
+   * The caller's query plan, if the result is to be estimated from stored subsets of the samples.
+   */
   readonly plan?: Pick<PlanReader, "leafCount" | "read">;
 }
 
@@ -33,6 +38,7 @@ export interface TimeBuckets {
 
 /** How profiles are divided into aggregates. */
 interface AggregateLayout extends TimeBuckets {
+  /** The labels to group by, unless they turn out to have too many values. */
   readonly optionalGroupBy: readonly string[];
   readonly byInstanceGroup: boolean;
 }
@@ -40,16 +46,20 @@ interface AggregateLayout extends TimeBuckets {
 /** A label with more values than this probably contains IDs. */
 const MAX_OPTIONAL_VALUES = 100;
 /**
- * If the reports of a selection together exceed one of these limits, its layout is made coarser. In
- * the coarsest layout, they apply to each report.
+ * If the backends' reports for a selection together exceed one of these limits, its layout is made
+ * coarser. In the coarsest layout, they apply to each report. A sum is the value of one stack trace
+ * in one aggregate.
  */
 const MAX_AGGREGATES = 100_000;
 const MAX_SUMS = 8_000_000;
-/** With less memory, the limit on sums is lower, but it always leaves room for sampled profiles. */
+/** With less memory, the limit on sums is lower, but a random subset of profiles must still fit. */
 const MIN_SUMS = 1_000_000;
 /** A sum takes 12 bytes in a report. A comparison has two sides, and must leave room for others. */
 const PARTIAL_BYTES_PER_SUM = 32;
-/** Reading only some profiles is little work, and each further report repeats the symbols. */
+/**
+ * How many parts a query for a random subset is split into at most. It is little work, and each
+ * part's report repeats the symbols.
+ */
 const MAX_SAMPLE_LEAVES = 3;
 
 /** Fetches the totals over time of the profiles that the aggregates of a selection stand for. */

@@ -31,9 +31,12 @@ import {
   aggregateScopeOf,
 } from "./aggregates-query.ts";
 
-/** If only one side exceeds the budget, the other side retains at least this many samples. */
+/** If only one side exceeds the time budget, we read at least this many samples of the other. */
 const SMALL_SIDE_SAMPLES = 85_000;
-/** With this many retained samples, a function with 5% is within 8% of its value on each side. */
+/**
+ * If we read this many samples, the estimate for a function with 5% of the total is within 8% of
+ * its true value on each side.
+ */
 const MIN_RETAINED_SAMPLES = 12_000;
 
 export interface ComparisonQuery {
@@ -81,6 +84,8 @@ export async function fetchComparison(
   const usages = await Promise.all(
     [a, b].map((side) => fetchAggregateUsage(frontend, side, call, { countsValues: true })),
   );
+  // Of a large side, the aggregates cover only a random subset of the profiles. The lists and
+  // graphs then need a separate query of all profiles, `whole`.
   const isLarge = usages.some((usage) => sampleOf(usage, buckets).sample);
   const whole =
     options && isLarge

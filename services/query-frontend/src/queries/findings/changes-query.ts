@@ -26,6 +26,7 @@ import {
   SERVICE_NAME_LABEL,
 } from "../../request/selectors.ts";
 
+/** The queries behind `ListChanges`, which detects changes in the usage of services. */
 interface Plan {
   readonly query: UsageQuery;
   /** Measures the mean usage of exactly the requested period, as all UI pages do. */
@@ -158,7 +159,8 @@ class PlannedChanges implements ChangesQuery {
       merger,
       read: (own, query) => executor.run(own, query, { ...call, sources: undefined }),
     });
-    // A pod that is checked under the name from its SDK or the scraper must not alert twice.
+    // eBPF may profile a pod under one service name, and an SDK or the scraper under another. If
+    // that replaces nearly all of a service's eBPF profiles, we drop it, or it would alert twice.
     for (const { serviceName, preferredService, isWhole } of overlaps)
       if (isWhole && preferredService !== serviceName) lastSeenMs.delete(serviceName);
     return lastSeenMs;

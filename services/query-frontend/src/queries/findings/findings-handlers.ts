@@ -71,7 +71,7 @@ function findingsCall(frontend: QueryFrontend, call: QueryCall): FindingsCall {
   const { tenants, identity, signal, warnings } = call;
   return {
     tenants,
-    // Readers know a user by name. The audit log has the ID.
+    // This is shown as who accepted a release, so prefer a user's name. The audit log has the ID.
     callerName: identity ? (identity.type === "user" && identity.name) || identityName(identity) : "",
     signal,
     warnings,

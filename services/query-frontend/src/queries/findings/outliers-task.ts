@@ -1,6 +1,7 @@
 /*
- * The sums by minute, which serve the list of services, don't tell instances apart. Outliers
- * therefore need single rows, and we read only as many of the latest as the time budget allows.
+ * An outlier is an instance that uses far more CPU time or memory than its peers. The stored sums
+ * by minute, which serve the list of services, don't tell instances apart. We therefore need the
+ * totals of single profiles, and read only as far back as the query's time budget allows.
  */
 import type { TimeGrid } from "@hearth/analysis/usage";
 import { CPU_TIME, HEAP } from "@hearth/findings/checked-types";
@@ -30,9 +31,14 @@ const GROUP_BY = [
   ...INSTANCE_LABELS,
 ];
 const MAX_STEPS = 360;
-/** It takes this long to see what is usual, even if the range is shorter or the budget smaller. */
+/**
+ * It takes this long to see what is usual for an instance, even if the range is shorter or the
+ * budget smaller.
+ */
 const MIN_LENGTH_MS = 30 * MINUTE_MS;
-/** The start page has many other queries, so a search in all services gets less of the budget. */
+/**
+ * The UI's start page has many other queries, so a search in all services gets less of the budget.
+ */
 const BUDGET_SHARE = { service: 1 / 2, fleet: 1 / 8 };
 
 /** Fetches the inputs of `ListOutliers`. */
@@ -41,6 +47,7 @@ export async function fetchOutliersTask(
   request: ListOutliersRequest,
   call: QueryCall,
 ): Promise<AnalysisTask> {
+  // Matchers that pick one instance are left out of the reads, because its peers are needed too.
   const { picked = [], peers = [] } = Object.groupBy(
     labelMatchers([request.labelSelector || "{}"], "parsing label selector"),
     ({ name = "", type }) =>
@@ -58,7 +65,8 @@ export async function fetchOutliersTask(
     // A step is identified by its last millisecond.
     range: { startMs: startMs + stepMs - 1, endMs: startMs + stepCount * stepMs - 1 },
     stepMs,
-    // An instance that uploads less often starts a little later, which causes no false outlier.
+    // If an instance uploads less than once per step, its series starts a little later, which
+    // causes no false outlier.
     marginMs: stepMs,
     groupBy: GROUP_BY,
     callSite: [],

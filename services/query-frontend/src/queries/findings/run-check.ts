@@ -32,6 +32,7 @@ const SCAN_STEP_MS = 5 * 60_000;
 interface Reader {
   readonly frontend: QueryFrontend;
   readonly profileTypeId: string;
+  /** The name prefixes with which the tenant marks functions as its own code. */
   readonly prefixes: readonly string[];
   readonly call: MergeCall;
 }
@@ -53,7 +54,7 @@ export async function runCheck(
   return { result, usedIndexes, warning: call.warnings.header };
 }
 
-/** Searches one version for changes, in aggregates. */
+/** Searches one version for changes, in aggregates: sums by instance group and time bucket. */
 async function runScan(reader: Reader, scan: Scan): Promise<Scan> {
   const { frontend, profileTypeId, prefixes, call } = reader;
   const { side } = scan;

@@ -1,9 +1,9 @@
 /*
  * A call pair is the application's last function on a stack, and the function that it called. Call
  * pairs thus depend on which code is the application's own, and that is guessed from the profile as
- * a whole. So an analysis first fetches an overview: the heavy nodes with their files. If that is
- * the whole tree, nothing else is needed. Otherwise, the guess is made from the overview, and the
- * backends apply it to every partial tree.
+ * a whole. So an analysis first fetches an overview: the call tree's largest nodes, with their
+ * source files. If that is the whole tree, nothing else is needed. Otherwise, the guess is made
+ * from the overview, and the backends apply it to their parts of the tree.
  */
 import type { AnalysisOptions, Graphs } from "@hearth/analysis";
 import { type TreeReport, TreeView } from "@hearth/proto/hearth/query/v1";
@@ -37,10 +37,15 @@ export interface FunctionsQuery extends AnalysisOptions {
 
 /** An overview has at least this many of the heaviest nodes. */
 const OVERVIEW_NODES = 4096;
-/** Trees with up to this many nodes in all reports together are analyzed in the frontend. */
+/**
+ * Trees with up to this many nodes in all backends' reports together are analyzed in the frontend.
+ */
 const WHOLE_NODES = 2 ** 18;
 
-/** An analysis does several times as much with each node as a flame graph. */
+/**
+ * An analysis does several times as much with each node as a flame graph, so it may spend a smaller
+ * share of the time budget on reading samples.
+ */
 const DOWNSAMPLING = { share: 1 / 8 };
 
 /**
@@ -52,7 +57,8 @@ export function fetchFunctions(
   call: MergeCall,
 ): Promise<FunctionData> {
   return readTrees(frontend, { allowedDownsampling: DOWNSAMPLING, ...query }, call, async (reader) => {
-    // A backend that has all of a service can guess its own code without an overview.
+    // A backend that has all of a service can guess which code is the application's without an
+    // overview.
     const { isEstimate, leafCount } = reader.plans[0]!;
     const { forRanking, byService = false, prefixes = [] } = query;
     if (forRanking && isEstimate && leafCount === 1) {
@@ -100,6 +106,7 @@ function overviewOf(
   return merger.overview({ frames, prefixes, byService }, call);
 }
 
+/** Has the backends reduce their trees to totals and graphs, using the guess in `overview`. */
 async function reduce(
   reader: TreeReader,
   query: FunctionsQuery,

@@ -25,7 +25,10 @@ import { allowSubsamples } from "../../plan/query-scope.ts";
 const DEFAULT_TOP_FUNCTIONS = 7;
 const MAX_TOP_FUNCTIONS = 100;
 
-/** Choosing the largest functions takes far fewer samples than measuring them. */
+/**
+ * Choosing the largest functions takes far fewer samples than measuring them, so we ask for only
+ * about `retainedCount`, and for no `share` of the query's budget.
+ */
 const FOR_RANKING = { share: 0, retainedCount: 10_000 };
 
 interface Selection extends FilteredSelection {
@@ -137,7 +140,8 @@ async function fetchFunctionSums(
     sections: SAMPLE_SECTIONS,
     allowedDownsampling: allowSubsamples(selector, { hours: grid.stepMs % HOUR_MS === 0, steps }),
   };
-  // An earlier read has only chosen the functions, so we discard its margin of error.
+  // `fetchLargest` may have read only a subsample. That only chose the functions, so we discard its
+  // margin of error.
   call.clientQuery?.takeEstimate();
   return frontend.executor.withPlans([scope], call, async ([plan]) => {
     const all = await plan!.read({ case: "timeSeries", value: query });

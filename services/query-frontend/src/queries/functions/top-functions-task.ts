@@ -22,9 +22,12 @@ import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { checkSearch } from "../analysis-request.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";
 
-/** The types of CPU time differ only in their period, which is wall time for Node.js. */
+/** The types of CPU time share this prefix. Only the period type differs: Node.js has wall time. */
 const CPU_TIME = "process_cpu:cpu:nanoseconds:";
-/** Analyzing each service takes four times as long as a flame graph, so we lower the budget. */
+/**
+ * Analyzing each service takes four times as long as a flame graph, so this query gets only these
+ * shares of the usual time budget for reading exact results and estimates.
+ */
 const DOWNSAMPLING = { exactShare: 1 / 4, share: 1 / 16 };
 const MEASURES = ["own", "self", "total", "library"] as const;
 const DEFAULT_MAX_FUNCTIONS = 100;

@@ -83,7 +83,7 @@ export async function listDatasetLabels(
   const fromIndex = async (): Promise<Uint8Array | undefined> => {
     const sets = (await executor.datasetLabels(scope, labelNames, call))?.map(({ labels }) => labels);
     if (!sets) return undefined;
-    // Only a long list is encoded, so that a worker thread can sort it.
+    // The main thread sorts a short list itself. A long one is encoded for a worker thread.
     return isShort(sets) ? merge([], sets) : merge(await encodedInChunks(sets, clock));
   };
   const merged = await executor.indexLists.run(fairnessKeyOf(call.tenants), fromIndex, call.signal);

@@ -11,7 +11,10 @@ import { fetchUsage, oneStep } from "../usage/usage-query.ts";
 import { allowSubsamples } from "../../plan/query-scope.ts";
 import { fetchProratedSelection } from "../usage/proration.ts";
 
-/** A function has few lines. With this many samples, one with a tenth of its cost is within 7%. */
+/**
+ * An estimate keeps about this many samples. A function has few lines, so that is enough to get a
+ * line with a tenth of the function's cost right to within 7%.
+ */
 const DOWNSAMPLING = { retainedCount: 8_500 };
 
 /** Fetches the inputs of `GetLineCosts`. The totals by version tell which is the newest. */

@@ -17,13 +17,18 @@ import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
 import { fetchUsage, oneStep } from "../usage/usage-query.ts";
 import { fetchRateDuration, fetchTotalUsage, withProration } from "../usage/proration.ts";
 
+/**
+ * Matches the samples that have no label for their endpoint (kind of request), like `span_name`.
+ */
 const NO_ENDPOINT = ENDPOINT_LABELS.map((name) => ({ name, type: MatchType.EQUAL, value: "" }));
 
 /**
- * Fetches the inputs of `ExplainPeak`. Totals are enough to find the baseline and the label values.
- * Samples are read last, and only from the processes that account for the difference.
+ * Fetches the inputs of `ExplainPeak`. Totals are enough to find the peak (side B), an ordinary
+ * period to compare it with (side A), and the label values in which they differ. Samples are read
+ * last, and only from the processes that account for the difference.
  *
- * @throws {InvalidArgumentError} if the window is empty, or not within the range.
+ * @throws {InvalidArgumentError} if the window (the user's own choice of the peak) is empty, or not
+ *   within the range.
  */
 export async function fetchPeakTask(
   frontend: QueryFrontend,
@@ -90,8 +95,8 @@ async function fetchPeriods(
   const periods = choosePeriods(usage, options);
   if (window || !periods || !isWaiting(request.profileTypeId)) return periods;
 
-  // A thread that waits in a request instead of in its pool leaves the total as it was. So we
-  // search the samples that have an endpoint, if there are any.
+  // A thread that waits in a request instead of in its pool leaves the total waiting time as it
+  // was. So we search the samples that have an endpoint, if there are any.
   const rest = await fetchTotalUsage(
     frontend,
     { ...query, matchers: [...query.matchers, ...NO_ENDPOINT] },

@@ -61,7 +61,8 @@ export async function listUnsymbolizedBinaries(
   };
   const encoded = await frontend.merger.run("binaries", task, call);
   const response = fromBinary(ListUnsymbolizedBinariesResponseSchema, encoded);
-  // Without an uploaded file, the names of a binary have come from the profiler.
+  // A binary whose frames have names is listed only if its debug file was uploaded. Otherwise, the
+  // names came from the profiler, and the binary never needed symbolizing.
   const binaries = (await withStates(frontend, response.binaries, call)).filter(
     ({ isNamed, debugInfo }) => !isNamed || debugInfo === DebugInfoState.UPLOADED,
   );

@@ -91,10 +91,12 @@ export function fetchStacks(
         const reports = await plan.read({ case: "pprof", value: { selector, shortening, maxStacks } });
         return reports.flatMap(({ report }) => (report.case === "pprof" ? [report.value] : []));
       };
-      const share = Math.ceil(roundNodesOf(frontend) / Math.max(1, plan.leafCount));
-      // Each leaf would read a large dataset only to find that it has too many stacks.
-      const mayFit = maxNodes === 0 || selectsIds(selector) || USUAL_STACK_SHARE * plan.mostStacks() <= share;
-      let reports = mayFit ? await read(query.shortening, maxNodes && share) : undefined;
+      const stacksPerLeaf = Math.ceil(roundNodesOf(frontend) / Math.max(1, plan.leafCount));
+      // Skip the first read if it would probably fail: each leaf (a backend's share of the query)
+      // would read a large dataset only to find that it has too many stacks.
+      const mayFit =
+        maxNodes === 0 || selectsIds(selector) || USUAL_STACK_SHARE * plan.mostStacks() <= stacksPerLeaf;
+      let reports = mayFit ? await read(query.shortening, maxNodes && stacksPerLeaf) : undefined;
       if (!reports || (maxNodes > 0 && reports.some(({ exceededStacks }) => exceededStacks > 0))) {
         const { trees } = await reader.top({ view: TreeView.NAMED, maxNodes }, { mergesReports: true });
         reports = await read({ case: "withinTree", value: trees[0]![0]! });

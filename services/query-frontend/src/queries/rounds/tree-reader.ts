@@ -27,11 +27,17 @@ export type TreeParameters = Pick<
 > &
   Pick<Round, "maxNodes" | "weights" | "dropsTies" | "candidates">;
 
-/** The memory that each reported node takes while the reports of a round are merged. */
+/**
+ * The memory that each reported node takes while the reports of a round are merged. In a round,
+ * each leaf (a backend's share of the query) is asked once, and responds with a report.
+ */
 const NODE_BYTES = 64;
 /** Adding up more nodes than this takes longer than another round. */
 const MAX_ROUND_NODES = 2 ** 21;
-/** However small the result is, a report may need this many nodes for its names and bounds. */
+/**
+ * However small the result is, a report may need this many nodes for its names, and for its bounds
+ * on what it leaves out.
+ */
 const MIN_LEAF_NODES = 2 ** 16;
 /** A query may always be divided among this many backends or threads. */
 const MIN_LEAVES = 3;

@@ -64,7 +64,8 @@ const SYMBOL_SECTIONS: readonly SectionKind[] = [SectionKind.NAMES, SectionKind.
 /**
  * Adds up the statistics for one kind of block, either segments or compacted blocks.
  *
- * @param leaves - the blocks of that kind, grouped by the leaf that would read them.
+ * @param leaves - the blocks of that kind, grouped by the leaf (one backend's share of the query)
+ *   that would read them.
  */
 function queryScope(componentType: string, leaves: readonly (readonly PlannedBlock[])[]) {
   const blocks = leaves.flat();

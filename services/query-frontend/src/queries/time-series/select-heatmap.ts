@@ -18,7 +18,7 @@ import { distinctGroupLabels } from "./time-series-query.ts";
 
 /**
  * Counts profiles or spans by time and value. The backends first report the range of the values,
- * which determines the rows. A second round then fills the cells.
+ * which determines the heatmap's rows. A second query then fills the cells.
  */
 export async function selectHeatmap(
   frontend: QueryFrontend,
@@ -37,6 +37,7 @@ export async function selectHeatmap(
   const exemplars = request.exemplarType === (spans ? ExemplarType.SPAN : ExemplarType.INDIVIDUAL);
   const scope = {
     tenants: call.tenants,
+    // The first time bucket ends at the start of the range, so it needs the step before that.
     range: { startMs: range.startMs - stepMs, endMs: range.endMs },
     matchers: [...matchers, HAS_STACK_TRACES],
     sections: spans ? SAMPLE_SECTIONS : TIME_SERIES_SECTIONS,

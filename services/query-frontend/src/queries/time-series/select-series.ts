@@ -91,7 +91,7 @@ export async function getGroupTotals(
   const groupBy = distinctGroupLabels(request.groupBy);
   const range = halfOpenRange(frontend, request, call);
   if (!range) return {};
-  // Sampling at ingestion strips some profiles of their stack traces, and keeps their totals.
+  // A tenant's sampling rules can strip profiles of their stack traces, and keep their totals.
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   // Except in a lookup by ID, a profile counts by the share of its duration within the range.
   const proration = selectsIds(selector) ? undefined : prorationOf(range);

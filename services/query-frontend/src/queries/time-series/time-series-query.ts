@@ -22,7 +22,7 @@ export interface TimeSeriesQuery {
   readonly stepMs: number;
   readonly groupBy: readonly string[];
   readonly aggregation: Aggregation;
-  /** Whether each profile is divided among the steps of its interval. */
+  /** Whether each profile's value is divided among the steps that its duration overlaps. */
   readonly spreads?: boolean;
   /** See `QueryScope`. */
   readonly marginMs?: number;
@@ -111,9 +111,10 @@ export function distinctGroupLabels(names: readonly string[]): string[] {
 }
 
 /**
- * Returns the time of all steps. A point includes the millisecond of its timestamp. With Grafana's
- * round timestamps, a profile that begins there would count 1 ms toward the step before. For rates,
- * we therefore let steps end at their timestamp, unless the next millisecond is round.
+ * Returns the time span that all steps cover together. Normally, a step includes the millisecond of
+ * its timestamp. With Grafana's round timestamps, a profile that begins there would count 1 ms
+ * toward the step before. For sums, we therefore let steps end just before that millisecond, unless
+ * the timestamps are already 1 ms before a whole second, as in our own charts.
  */
 function stepsOf({ range, stepMs, aggregation }: TimeSeriesQuery): Proration {
   const includesEnd = aggregation === "sum" && (range.startMs + 1) % 1000 !== 0;
@@ -133,12 +134,13 @@ function allowedDownsamplingOf(query: TimeSeriesQuery): AllowedDownsampling | un
   // A step ends at a full hour in Grafana, and a millisecond before it in our own charts.
   const hours = stepMs % HOUR_MS === 0 && (range.startMs + 1) % HOUR_MS <= 1;
   const steps = { startMs: range.startMs + 1 - stepMs, endMs: range.endMs + 1, stepMs };
-  // A mean counts only the profiles that have a selected sample, and a subsample cannot tell which
-  // do.
+  // A mean counts only the profiles that have a selected sample, and a subsample (a stored subset
+  // of the samples) cannot tell which do.
   const isMean = aggregation === "average" || aggregation === "perInstance";
   if (callSite.length > 0 || frameFilter)
     return isMean ? undefined : allowSubsamples(undefined, { hours, steps, maxSeries: query.limit });
-  // Sums by minute don't tell instances apart, and finding that out would take a whole read.
+  // The stored sums by minute don't tell instances apart. If the query names an instance label, we
+  // rule them out here, which saves a useless read.
   const names = new Set([...query.groupBy, ...query.matchers.map(({ name }) => name)]);
   const minutes = stepMs >= MINUTE_MS && !INSTANCE_LABELS.some((name) => names.has(name));
   return spreads && (minutes || stepMs >= HOUR_MS)

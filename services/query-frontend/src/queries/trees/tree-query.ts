@@ -9,11 +9,14 @@ import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { readTrees, type TreeSelection } from "../rounds/tree-reader.ts";
 
-/** Two estimates of one value from this many samples differ by over 20% in about 5% of cases. */
+/**
+ * A long query may be estimated from a subset of the samples. Two estimates of one value from this
+ * many samples differ by over 20% in about 5% of cases.
+ */
 const MIN_FRAME_SAMPLES = 200;
 /** Even with few samples, a frame that grows from 1% to 2% of all stacks must stay visible. */
 const MAX_FOLDED_SHARE = 0.015;
-/** Even on a small budget, a frame with 1% should have enough samples. */
+/** Even on a small time budget, a frame with 1% of the total should have enough samples. */
 const DIFF_DOWNSAMPLING = { minRetainedCount: 100 * MIN_FRAME_SAMPLES };
 
 export interface TreeQuery extends TreeSelection {
@@ -22,8 +25,8 @@ export interface TreeQuery extends TreeSelection {
 }
 
 /**
- * Fetches encoded trees that may lack light nodes. Adding them up and truncating the sum to
- * `maxNodes` gives the same result as truncating the whole tree.
+ * Fetches encoded trees that may lack nodes with small totals. Adding them up and truncating the
+ * sum to `maxNodes` gives the same result as truncating the whole tree.
  */
 export async function fetchTrees(
   frontend: QueryFrontend,
@@ -37,8 +40,9 @@ export async function fetchTrees(
 }
 
 /**
- * Returns an encoded `querier.v1.FlameGraph`. Most queries take one backend call. The thread that
- * has read the tree then draws it too, so that the tree never has to be encoded and sent.
+ * Returns an encoded `querier.v1.FlameGraph`. Most queries take one backend call. The backend's
+ * thread that has read the tree then builds the flame graph too, so that the tree never has to be
+ * encoded and sent.
  */
 export async function fetchFlameGraph(
   frontend: QueryFrontend,
@@ -73,8 +77,8 @@ export async function fetchDiffTrees(
 
 /**
  * Returns for each side the total below which a frame is too small to draw. Grafana cannot show a
- * margin of error, and would color the noise of small frames as a change. It compares shares of the
- * totals, so the coarser side decides for both which share is too small.
+ * margin of error, and would color the noise of small frames as a change. Grafana compares shares
+ * of the totals, so the side with fewer samples decides for both which share is too small.
  */
 function minTotalsOf(sides: readonly Estimate[]): MinTotals {
   const sampleShare = Math.max(

@@ -1,6 +1,6 @@
 /*
- * Hearth's own views prorate profiles: one that lies half in a range counts half. See
- * docs/concepts/charts.md.
+ * Hearth's own queries, unlike those of Pyroscope's API, prorate profiles: one that lies half in a
+ * range counts half. See docs/concepts/charts.md.
  */
 import {
   GAUGE_UNIT_MS,
@@ -49,7 +49,10 @@ export function withProration<Selection extends UsageQuery>(
   return { ...selection, proration: { ...prorationOf(range), ...(endsNow(range, nowMs) && { nowMs }) } };
 }
 
-/** Like {@link withProration}, but scales a gauge so that its mean profile has the weight 1. */
+/**
+ * Like {@link withProration}. The profiles of a gauge, such as the live heap, are weighted by the
+ * time for which they stand. This scales the weights so that an average profile has the weight 1.
+ */
 export async function fetchProratedSelection<Selection extends UsageQuery>(
   frontend: QueryFrontend,
   plain: Selection,
@@ -115,8 +118,9 @@ async function fetchOldestMs({ metadata }: QueryFrontend, { tenants, signal }: M
 }
 
 /**
- * The metastore knows only timestamps. We read the oldest rows if they may be unfinished, or are
- * sums, which have the time of their last profile. Otherwise, this returns undefined.
+ * Returns the usage of the oldest rows, to learn when they really start and end, since the
+ * metastore knows only their timestamps. That matters if they may extend into the future, or are
+ * downsampled sums, which have the time of their last profile. Otherwise, this returns undefined.
  */
 async function fetchFirstProfiles(
   frontend: QueryFrontend,

@@ -28,10 +28,13 @@ export interface UsageQuery extends Pick<QueryScope, "proration" | "wholeSums"> 
 }
 
 const DEFAULT_STEP_COUNT = 720;
-/** Each report has all steps of hundreds of instances, which can take 4 MB. */
+/**
+ * Limits the leaves (backend calls) of a query by instance. Each one reports all time steps of
+ * hundreds of instances, which can take 4 MB.
+ */
 const MAX_INSTANCE_LEAVES = 3;
 
-/** Like {@link queriedRange}, but excludes the end, so that adjacent periods share no profile. */
+/** Like {@link allowedRange}, but excludes the end, so that adjacent periods share no profile. */
 export function halfOpenRange(
   frontend: QueryFrontend,
   times: RequestedTimes,
@@ -62,7 +65,8 @@ export async function fetchUsage(
     byInstance = false,
   } = query;
   if (!range) return { reports: [], grid };
-  // Sampling at ingestion strips some profiles of their stack traces, and keeps their totals.
+  // To save space, ingestion can strip a share of the profiles of their stack traces, and keep only
+  // their totals.
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   const matchers = includeStrippedProfiles ? query.matchers : [...query.matchers, HAS_STACK_TRACES];
   const reports = await frontend.executor.run(

@@ -10,7 +10,6 @@ import { ExplanationSchema, type PlanExplanation, PlanExplanationSchema } from "
 import type { Clock } from "@hearth/runtime";
 
 import type { MatchedTotals } from "./estimates.ts";
-import type { QueryWarnings } from "./query-context.ts";
 
 export const EXPLANATION_HEADER = "x-hearth-explanation";
 
@@ -74,7 +73,7 @@ export class ClientQuery {
    *
    * @returns the value for the header `X-Hearth-Estimate`, or undefined if the result is exact.
    */
-  reportEstimate(warnings: QueryWarnings): string | undefined {
+  reportEstimate(warnings: { readonly header: string | undefined; add(text: string): void }): string | undefined {
     if (!this.#stated) return undefined;
     const { claim, percent: errorPercent } = this.#stated;
     const { samplingInterval } = this.#estimate!;

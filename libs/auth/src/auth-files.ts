@@ -80,8 +80,9 @@ export class AuthFiles {
     this.#metrics = reloadMetrics(deps.registry);
     for (const file of ["tokens", "secrets"] as const)
       if (files[file]) this.#metrics.isValid.set({ file }, 1);
-    // With only a secret, the token is sent but not required. A running cluster can thus hand out
-    // the secret first, and turn authentication on afterwards.
+    // With only `-auth.secret-file`, processes send each other the internal token but don't require
+    // it. A running cluster can thus hand out the secret first, and turn authentication on
+    // afterwards.
     const isRequired = files.tokens !== undefined;
     this.internalToken = new InternalToken({
       ...deps,

@@ -86,7 +86,10 @@ export class Auth {
     closed.addEventListener("abort", () => this.#streams.delete(stream), { once: true });
   }
 
-  /** Applies revocations and expiries to what is already open. Call this after each reload. */
+  /**
+   * Ends the open streams whose callers have lost their role, and forgets the last use of removed
+   * tokens. Call this after each reload of `-auth.file`.
+   */
   applyChanges(): void {
     for (const { caller, role, end } of this.#streams) {
       const rejection = caller.identifyAgain().rejectionFor(role);

@@ -230,12 +230,14 @@ class Loader {
     if (reference === undefined) return undefined;
     const problem = `${where} contains ${reference.withoutDefault}, which was not replaced`;
     if (rank !== RANK.file) {
-      // A generated password may contain anything, so there must be a way to give it.
+      // A generated password may happen to contain `${…}`, so we reject a secret only if its whole
+      // value is a reference.
       if (entry.setting.kind.isSecret && value !== reference.text) return undefined;
       return `${problem}: -config.expand-env applies only to the file of -config.file; in Kubernetes, write $(NAME) and define NAME before it is used`;
     }
     if (this.#valuesOf("source")["expandEnv"] !== true) return `${problem}: set -config.expand-env`;
-    // A reference that is not in the file is part of the value of a variable.
+    // If the reference is not in the file, it came from an environment variable's value, and is
+    // fine.
     return this.#fileText.includes(reference.text)
       ? `${problem}: -config.expand-env knows only \${NAME} and \${NAME:-default}`
       : undefined;

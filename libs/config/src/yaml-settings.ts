@@ -102,8 +102,8 @@ export class YamlFile {
 
   /**
    * Handles a key that is not in the catalog. If `classify` does not recognize the key either, we
-   * descend into any nested keys, because a compatibility rule may match a nested key without
-   * matching its parent.
+   * descend into any nested keys, because a rule for Pyroscope's settings may match a nested key
+   * without matching its parent.
    */
   #readUnknown(
     { key, value, path }: { key: unknown; value: unknown; path: string },

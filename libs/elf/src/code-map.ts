@@ -8,7 +8,10 @@ import { Table } from "./table.ts";
 /** Calls that are inlined more deeply than this are left out. */
 export const MAX_FRAMES = 128;
 
-/** Receives what is known about the code from `offset` on. Other arguments are 0 if unknown. */
+/**
+ * Receives what is known about the code from `offset` on. `symbol` and `file` are IDs in
+ * `CodeMap.strings`, and `call` is a row of `CodeMap.calls`. These and `line` are 0 if unknown.
+ */
 export type SpanVisitor = (offset: number, symbol: number, call: number, file: number, line: number) => void;
 
 /**
@@ -18,7 +21,7 @@ export type SpanVisitor = (offset: number, symbol: number, call: number, file: n
 export class CodeMap {
   readonly base: number;
   readonly budget: Budget;
-  /** Paths, and names as the file has them. */
+  /** Source paths, and function names as the binary has them (not demangled). */
   readonly strings: StringInterner;
   /** The ranges of functions, with their names as values. */
   readonly symbols: NestedRanges;
@@ -28,7 +31,10 @@ export class CodeMap {
    */
   readonly calls: Table;
   readonly #code: readonly CodeRange[];
-  /** Rows of offset, innermost call, file and line. Each holds until the next one of its run. */
+  /**
+   * Rows of offset, innermost call, file and line. A row describes the code up to the next row of
+   * its run (see `#runs`).
+   */
   readonly #rows: Table;
   /** The runs (contiguous pieces of code), as rows of start, end, first row and end row. */
   readonly #runs: Table;

@@ -5,7 +5,9 @@ import { addressOf } from "./addresses.ts";
 /** Longer names and paths are cut. The longest real names have about 7 KB. */
 const MAX_TEXT_BYTES = 16 << 10;
 
-/** Reads little-endian data from a section, and throws `InvalidArgumentError` at its end. */
+/**
+ * Reads little-endian data from an ELF section. Reading past its end throws `InvalidArgumentError`.
+ */
 export class Cursor extends VarintReader {
   readonly #section: string;
 

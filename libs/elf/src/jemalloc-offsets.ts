@@ -1,8 +1,9 @@
 /*
- * Rust's `pprof_util` 0.8.0 sends file offsets, and 0.8.1 sends ELF addresses, in mappings that look
- * the same: both have no range. But their profiles come from jemalloc, which records every stack
- * from one place in a function called `prof_backtrace` or `prof_backtrace_impl`. If the address at
- * which all stacks end is in that function only as a file offset, then all addresses are offsets.
+ * Rust's `pprof_util` 0.8.0 sends file offsets, and 0.8.1 sends ELF addresses, in mappings that
+ * look the same: neither has an address range. But their profiles come from jemalloc, which records
+ * every stack from one place in a function called `prof_backtrace` or `prof_backtrace_impl`, so all
+ * stacks have the same leaf. If the leaf's address lies in that function only when we read it as a
+ * file offset, then all addresses are offsets.
  */
 import { stringAt, type Symbols } from "@hearth/symbols";
 import { addressOf } from "./addresses.ts";

@@ -9,6 +9,7 @@ const MAX_RANGES = 2 ** 21;
 export class NestedRanges {
   /** Rows of start, end and value. */
   readonly #ranges: Table;
+  /** The result of `flatten`: rows of offset and value. */
   readonly #steps: Table;
   readonly #memory: Memory;
   #keys = new Float64Array(0);

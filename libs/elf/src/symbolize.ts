@@ -15,14 +15,16 @@ import { mappingsWithFileOffsets } from "./jemalloc-offsets.ts";
 import { lastAtMost, Table } from "./table.ts";
 import { translationOf, type MappedRange } from "./translate-addresses.ts";
 
+/** How many pages of the debug files' indexes we read ahead. A page covers a range of addresses. */
 const PAGES_AHEAD = 16;
 /** Inlined calls multiply the size of a profile, so there is a limit on the frames that we add. */
 const MAX_ADDED_FRAMES = 8_000_000;
 
 /**
- * Returns symbols with the same stack traces and numbers of locations, in which every location that
- * an index knows has its frames. Such a location loses its address, so that all processes of a
- * binary add up. Names that the profile already has are kept.
+ * Returns a copy of `symbols` in which every location that an index knows has its frames. Stack
+ * traces and location numbers stay the same. A symbolized location loses its address, which differs
+ * between processes of the same binary and would keep their samples from adding up. Names that the
+ * profile already has are kept.
  *
  * @param indexes - the indexed debug files, keyed by position in `symbols.mappings`.
  * @throws {ResourceExhaustedError} if the result would have too many frames.
@@ -84,7 +86,10 @@ function rangeOf(mappings: MappingColumns, mapping: number): MappedRange {
   };
 }
 
-/** The frames that were found, with strings and functions that follow those of the profile. */
+/**
+ * Collects the frames that were found. `build` appends their strings and functions to the profile's
+ * tables.
+ */
 class FoundFrames {
   readonly #symbols: Symbols;
   readonly #strings = new StringInterner();
@@ -187,6 +192,7 @@ class FoundFrames {
       }
       firstLine[location + 1] = at;
       if (first === end) continue;
+      // Move the location to the symbolized copy of its mapping. See `withNamedCopies`.
       mapping[location]! += mappings.flags.length;
       addressLow[location] = addressHigh[location] = 0;
     }

@@ -1,6 +1,7 @@
 /*
- * Translates the addresses in a profile into those of the ELF file. A profile does not say which
- * convention it follows, so we work out what its mapping describes. The README lists the senders.
+ * Translates the addresses in a profile into those of the ELF file. Depending on the profiler, they
+ * are process addresses, file offsets or already ELF addresses. A profile does not say which, so we
+ * infer that from its mapping. The library's README lists what each profiler sends.
  *
  * A wrong guess is often off by just a page, and names another function. So an address that has
  * no translation, or two different ones, gets no name.
@@ -39,16 +40,16 @@ export function translationOf(
   addresses: readonly number[],
 ): Translation {
   const { start, limit, offset } = mapped;
-  // Alloy's stripped files have no segments, and Alloy sends ELF addresses.
+  // Grafana Alloy uploads stripped files without segments, and its profiles have ELF addresses.
   if (segments.length === 0) return (address) => address;
   if (start === 0 && limit >= PLACEHOLDER_LIMIT) return (address) => (offset === 0 ? address : undefined);
 
   // The sender has already translated the addresses that are outside of the range.
   const isOutside = (address: number): boolean => address < start || address >= limit;
-  const isSuspect = looksLikeFileOffsets(addresses.filter(isOutside), segments);
+  const outsideAreOffsets = looksLikeFileOffsets(addresses.filter(isOutside), segments);
   const candidates = candidatesFor(mapped, segments);
   return (address) => {
-    if (isOutside(address)) return isSuspect ? undefined : address;
+    if (isOutside(address)) return outsideAreOffsets ? undefined : address;
     let found: number | undefined;
     for (const { segment, bias } of candidates) {
       if (!contains(segment, address - bias)) continue;
@@ -127,12 +128,13 @@ function byImageStart(mapped: MappedRange, segment: CodeSegment): number[] {
 
 /** Applies if the mapping starts with the segment or lies within it, in ELF addresses. */
 function byFixedAddress(mapped: MappedRange, segment: CodeSegment): number[] {
-  // A later part of the segment has a file offset. A relocated kernel gives 0 or its address.
-  const isPart = !hasOffset(segment) && mapped.offset > 0 && mapped.offset < PLACEHOLDER_LIMIT;
+  // A mapping that starts in the middle of the segment has a real file offset. A relocated kernel
+  // must not match here, and gives 0 or its address as the offset.
+  const isMidSegment = !hasOffset(segment) && mapped.offset > 0 && mapped.offset < PLACEHOLDER_LIMIT;
   const fits = [1, ...pageSizesOf(mapped, segment)].some(
     (page) =>
       mapped.start === roundDown(segment.address, page) ||
-      (isPart && mapped.start > segment.address && mapped.limit <= roundUp(endOf(segment), page)),
+      (isMidSegment && mapped.start > segment.address && mapped.limit <= roundUp(endOf(segment), page)),
   );
   return fits && mapped.start > 0 ? [0] : [];
 }
@@ -153,7 +155,10 @@ function looksLikeFileOffsets(addresses: readonly number[], segments: readonly C
   });
 }
 
-/** A separate debug file has lost the offset, unless the segment starts with the ELF header. */
+/**
+ * Tells whether the segment's file offset is valid. In a separate debug file, it is valid only if
+ * the segment starts with the ELF header.
+ */
 function hasOffset({ offset, fileBytes, sizeBytes }: CodeSegment): boolean {
   return fileBytes === sizeBytes || (fileBytes > 0 && offset === 0);
 }

@@ -21,7 +21,7 @@ export interface ReadOptions extends FormatHints, Pick<RecordingOptions, "fillLa
   readonly keepsRawPerfStacks?: boolean;
   /** A converted profile is split into parts of at most this size. The default is 16 MiB. */
   readonly maxPartBytes?: number;
-  /** A converted profile is split into periods with at most this many samples. */
+  /** A converted profile is split by time into parts with at most this many samples. */
   readonly maxPartSamples?: number;
   /** Called for each defect that does not prevent reading the rest of the file. */
   readonly warn?: Warn;
@@ -29,9 +29,14 @@ export interface ReadOptions extends FormatHints, Pick<RecordingOptions, "fillLa
 
 export interface UploadInfo {
   readonly sampleRateHz?: number | undefined;
-  /** The kind of the values, as returned by `splitKindSuffix`, if the file does not say. */
+  /**
+   * The kind of the values, if the file does not say. It is a suffix of the uploaded name, such as
+   * `alloc_space`, as returned by `splitKindSuffix`.
+   */
   readonly suffix?: string | undefined;
-  /** Returns the Java agent's `labels` part, decompressed. It is not called for pprof. */
+  /**
+   * Returns the `labels` form part that the Java agent uploads, decompressed. Not called for pprof.
+   */
   readonly agentLabels?: () => Uint8Array | undefined;
   /** Sets the time of each converted profile. It is called in the order of the file. */
   readonly retime?: (profile: ParsedProfile) => ParsedProfile;
@@ -40,8 +45,9 @@ export interface UploadInfo {
 export interface ProfileFile {
   readonly format: FileFormat;
   /**
-   * The file's profiles, which are parsed while you iterate, once. pprof repeats the frames that a
-   * tree shares, so a small file can yield enormous amounts: stop when you have had enough.
+   * The file's profiles. They are parsed while you iterate, so you can iterate only once. A tree
+   * format stores a shared frame once, but pprof repeats it in every stack, so a small file can
+   * yield enormous amounts. The caller must limit how much it takes.
    */
   readonly parts: Iterable<ProfilePart>;
 }

@@ -21,7 +21,8 @@ let scratch: Buffer<ArrayBuffer> = Buffer.alloc(4096);
 export function fingerprint(labels: readonly Label[]): bigint {
   let text = "";
   for (const { name, value } of labels) text += `${name}\xff${value}\xff`;
-  // If only the separators are outside of ASCII, one native call can write all labels.
+  // Each separator takes two bytes in UTF-8. If all other characters are ASCII, the text in Latin-1
+  // is exactly the bytes to hash, and one native call can write it.
   if (Buffer.byteLength(text) !== text.length + 2 * labels.length) return hashEach(labels);
   reserve(text.length);
   return hasher.h64Raw(scratch.subarray(0, scratch.write(text, "latin1")));

@@ -62,7 +62,10 @@ export const REGION_OR_MACHINE =
 /** Matches the other labels that say where an instance runs. */
 export const PLACE = /(?:^|[._])(?:cluster|zone|dc|datacenter|env|environment)(?:[._]name)?$/iu;
 
-/** Picks the labels that identify an instance. `web-0` may exist once in every cluster. */
+/**
+ * Picks the labels that identify an instance. They include where it runs, because a pod called
+ * `web-0` may exist in every cluster.
+ */
 export function identifyingLabels(names: readonly string[]): string[] {
   return names
     .filter((name) => INSTANCE_LABELS.includes(name) || REGION_OR_MACHINE.test(name) || PLACE.test(name))
@@ -118,8 +121,8 @@ export interface PodContainer {
 }
 
 /**
- * Tells whether a container is known to assist its pod's application. The other containers of the
- * pod play no part, because a profiler reports only those that are busy at the moment.
+ * Tells whether a container is known to assist its pod's application. We don't compare it with the
+ * pod's other containers, because a profiler reports only those that are busy at the moment.
  */
 export function isSidecar({ name, workload, mainContainer }: PodContainer): boolean {
   if (mainContainer) return name !== mainContainer;

@@ -89,11 +89,12 @@ const BY_SPELLING: ReadonlyMap<string, KnownType> = new Map(
   Object.values(KNOWN_TYPES).flatMap((type) => type.spellings.split(" ").map((each) => [each, type])),
 );
 
-/** Looks up a profile type by its ID. */
+/** Looks up a profile type by its ID, `name:sample_type:sample_unit:period_type:period_unit`. */
 export function knownType(profileTypeId: string): KnownType | undefined {
   const [name, sampleType = "", unit] = profileTypeId.split(":", 3);
   const type = BY_SPELLING.get(`${name}:${sampleType}`) ?? knownSampleType(sampleType);
-  // For example, `samples:bytes` may be allocated or live memory.
+  // Bytes under a type with another usual unit have no known meaning. For example, `samples:bytes`
+  // may be allocated or live memory.
   return unit === "bytes" && type?.unit !== unit ? undefined : type;
 }
 

@@ -80,6 +80,7 @@ export function compileEngine(pattern: string): RE2JS {
 function cachedPattern(pattern: string, budget: MatcherBudget, isSearch: boolean): PatternPredicate {
   budget.addPattern(pattern);
   cache ??= new RecentMap(scaledLimit(CACHE_BYTES));
+  // A search ("s") and a match of the whole text ("m") compile differently.
   const key = (isSearch ? "s" : "m") + pattern;
   let compiled = cache.get(key);
   if (compiled) budget.addInstructions(compiled.instructionCount);

@@ -8,8 +8,8 @@ import {
 } from "./profile-type.ts";
 
 /**
- * The labels of all series in a dataset, stored as one column per label name. Each series has the
- * same number here as in the dataset.
+ * The labels of all series in a dataset (one service's data in a block), stored as one column per
+ * label name. Each series has the same number here as in the dataset.
  */
 export interface SeriesIndex {
   readonly count: number;
@@ -31,8 +31,8 @@ export interface LabelColumn {
 /**
  * Builds the label index for a list of series.
  *
- * @param series - the series to index. Each must list its labels in stored order, without repeating
- *   a name.
+ * @param series - the series to index. Each must list its labels in the order of `storedLabels`,
+ *   without repeating a name.
  */
 export function buildSeriesIndex(series: readonly { labels: Labels; fingerprint: bigint }[]): SeriesIndex {
   const builders = new Map<string, { values: Map<string, number>; valueOf: Uint32Array }>();

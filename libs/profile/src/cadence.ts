@@ -27,7 +27,10 @@ const SEARCH = { workers: 128, intervalMs: 125_000, profiles: 512 };
 /** By default, no SDK uploads more often than every 10 seconds. */
 const USUAL_MIN_INTERVAL_MS = 9000;
 
-/** Thresholds for the mean error of predicted times, relative to the distance between profiles. */
+/**
+ * Thresholds for the mean error of predicted times, relative to the distance between profiles.
+ * `most` is the maximum that a single gap adds, so that outliers don't dominate.
+ */
 const FIT_ERROR = { exact: 0.01, good: 0.05, poor: 0.25, most: 0.5 };
 
 interface Cadence {
@@ -35,6 +38,7 @@ interface Cadence {
   readonly intervalMs: number;
   /** Whether workers upload at different moments. Otherwise, each burst replaces the one before. */
   readonly isStaggered: boolean;
+  /** How badly this cadence predicts the actual times. 0 is a perfect fit. See `FIT_ERROR`. */
   readonly fitError: number;
 }
 
@@ -202,6 +206,7 @@ function isRepeated(timesMs: Float64Array, start: number, end: number): boolean 
   return gapAt(end) <= WINDOW.lengthMs && countNear(neighborsMs, gapAt(end), FIT_ERROR.good) > 0;
 }
 
+/** Returns the index just past the burst (a run of nearly simultaneous profiles) at `start`. */
 function burstEnd(timesMs: Float64Array, start: number, limit = timesMs.length): number {
   let end = start + 1;
   while (end < limit && timesMs[end]! - timesMs[end - 1]! < MIN_INTERVAL_MS) end++;
@@ -224,6 +229,7 @@ function isUsual(intervalMs: number): boolean {
   return intervalMs >= USUAL_MIN_INTERVAL_MS;
 }
 
+/** Tells whether a cadence is credible: it fits the times, or its interval is usual for an SDK. */
 function isClear(cadence: Cadence | undefined): boolean {
   return cadence !== undefined && (cadence.fitError < FIT_ERROR.poor || isUsual(cadence.intervalMs));
 }

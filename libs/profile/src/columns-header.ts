@@ -20,9 +20,9 @@ export interface ColumnsHeader {
 export function readColumnsHeader(bytes: Uint8Array): ColumnsHeader {
   const reader = new ColumnReader(bytes);
   const fingerprints = readFingerprints(reader.bytes());
-  reader.uint32();
+  reader.uint32(); // Skip the column `rows.series`.
   const timeMs = reader.float64();
-  reader.uint32();
+  reader.uint32(); // Skip the column `rows.timeRestNanos`.
   return { fingerprints, timeMs: timeMs[0], profileId: reader.bytes().subarray(0, 16) };
 }
 

@@ -3,7 +3,8 @@
  * lasts until its sender's next profile is due.
  *
  * Sample labels split the profiles of one sender into several series, some of which appear only
- * now and then. So durations are inferred for each source: the series that have profiles in common.
+ * now and then. So durations are inferred for each source: a group of series that have profiles in
+ * common, and thus come from one sender.
  */
 import { grown } from "@hearth/columns";
 import { isGauge } from "@hearth/labels/known-types";
@@ -79,7 +80,8 @@ export class DurationInferrer {
     const isRate = !isGauge(runs[0]!.type);
     const found = this.#sourcesOf(runs).flatMap((source) => this.#inferSource(source, isRate) ?? []);
     if (isRate) return;
-    // Sources count by their profiles, so that the median hardly depends on the time that was read.
+    // Each source is weighted by its number of profiles, so that the median hardly depends on the
+    // time range that was read.
     let left = found.reduce((sum, { count }) => sum + count, 0) / 2;
     const usual = found.sort((a, b) => a.meanMs - b.meanMs).find(({ count }) => (left -= count) < 0);
     const usualMs = usual?.meanMs ?? DEFAULT_INTERVAL_MS;
@@ -87,7 +89,10 @@ export class DurationInferrer {
       for (let row = start; row < end; row++) this.#durationsMs[row] ||= usualMs;
   }
 
-  /** To save time, series are only linked through the profiles that some run starts with. */
+  /**
+   * Groups the runs by source. To save time, we look for shared profiles only among the first
+   * profiles of the runs.
+   */
   #sourcesOf(runs: readonly Run[]): Run[][] {
     const [timesMs, idHashes] = [this.#timesMs, this.#idHashes];
     const [table, shared] = [new SlotTable(1024), new SharedProfiles()];
@@ -108,7 +113,10 @@ export class DurationInferrer {
     return [...Map.groupBy(runs, ({ series }) => shared.rootOf(series)).values()];
   }
 
-  /** Returns the mean duration and count of a source's profiles, if they have an interval. */
+  /**
+   * Sets the durations of a source's rows, and returns their mean and the number of profiles.
+   * Returns undefined if the times reveal no upload interval.
+   */
   #inferSource(runs: readonly Run[], isRate: boolean): Record<"meanMs" | "count", number> | undefined {
     const rows = new Uint32Array(runs.reduce((count, { start, end }) => count + end - start, 0));
     let at = 0;

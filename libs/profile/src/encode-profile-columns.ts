@@ -5,8 +5,9 @@ import { decodeSeries, encodeSeries } from "./encode-series.ts";
 import type { ProfileColumns, ProfileRows, RowColumns, SampleColumns } from "./profile-columns.ts";
 
 /*
- * Encoding of profile columns as a batch. All numbers are little-endian, and every column has the
- * same layout as in memory: encoding copies the columns, and decoding creates views of the bytes.
+ * Encoding of profile columns as bytes, which we call a batch. All numbers are little-endian, and
+ * every column has the same layout as in memory: encoding copies the columns, and decoding creates
+ * views of the bytes.
  *
  *   u32 magic │ u32 number of columns │ u32 byte length of each │ padding to 8 │
  *   column, padding to 8 │ column, …
@@ -154,7 +155,7 @@ function summedColumnsOf({ summed }: RowColumns): readonly Column[] {
   return summed ? [summed.rowProfiles, summed.setProfiles] : [];
 }
 
-/** Reads the two optional columns at the end of the encoding. */
+/** Reads the last two columns, which exist only if some rows are sums of several profiles. */
 function withSummedCounts(rows: RowColumns, reader: ColumnReader): RowColumns {
   if (reader.isAtEnd) return rows;
   const summed = { rowProfiles: reader.uint32(), setProfiles: reader.uint32() };
@@ -260,6 +261,7 @@ function checkExact(name: string, column: ExactColumn, count: number): void {
   checkIntegers(name, column.low, WORD);
   if (column.high === undefined) return;
   checkLength(name, column.high.length, count);
+  // The low part has 52 bits, which leaves 12 of a 64-bit value.
   checkIntegers(name, column.high, 2 ** 12);
 }
 

@@ -1,6 +1,7 @@
 /*
- * Every profile covers an interval of time. Charts, ranges, rules and downsampling all take it from
- * this file, which is why they agree. See docs/concepts/charts.md.
+ * Every profile covers an interval of time. Charts, time ranges of queries, recording rules and
+ * downsampling all take it from this file, which is why they agree.
+ * See docs/concepts/charts.md.
  *
  * The length of a profile's interval is its effective duration. It is the duration that the profile
  * states, or else what `DurationInferrer` infers from the profiles around it.
@@ -75,7 +76,10 @@ export class Intervals {
     return this;
   }
 
-  /** A sum covers the time from its first profile until the end of its last. */
+  /**
+   * Sets the interval of a sum, which is a row that adds up several profiles. It starts out as the
+   * time from the first profile until the end of the last, and may then be narrowed.
+   */
   #placeSum(row: number): void {
     const { rows, resolutionMs = Infinity } = this.#dataset;
     const durationMs = this.effectiveDurationMs || 1;
@@ -113,7 +117,10 @@ export class Intervals {
     return isAlike && commonMs >= 0 && commonMs < durationMs ? firstMs + Math.floor(commonMs / 2) : undefined;
   }
 
-  /** A sample label that only some profiles of a sum have is spread over the whole sum. */
+  /**
+   * Returns the columns that have a sum's first and last time. If a row has only some of the summed
+   * profiles, because the others lack its sample label, it gets the times of all of them.
+   */
   #timesOf(row: number): SetTimes {
     const { rows } = this.#dataset;
     const isPartial = profilesInRow(rows, row) < rows.summed!.setProfiles[row]!;

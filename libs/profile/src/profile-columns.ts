@@ -23,7 +23,7 @@ export interface ProfileRows {
 
 /** A series, identified by its full set of labels, including the profile type. */
 export interface Series {
-  /** All labels in storage order, including `__profile_type__`, `__type__` and the like. */
+  /** All labels, including `__profile_type__` and the like, in the order of `storedLabels`. */
   readonly labels: Labels;
   /** Unsigned 64-bit xxHash64 of the labels. */
   readonly fingerprint: bigint;
@@ -65,7 +65,10 @@ export interface RowColumns {
 export interface SummedCounts {
   /** The number of profiles that contributed to the row, at least 1. */
   readonly rowProfiles: Uint32Array;
-  /** The number of distinct profiles in all rows of the profile type that share the row's ID. */
+  /**
+   * The number of distinct profiles in the row's set, which is all rows with the same profile type
+   * and profile ID.
+   */
   readonly setProfiles: Uint32Array;
 }
 
@@ -104,7 +107,7 @@ export function selectIds(
   return picked;
 }
 
-/** The samples of some of a dataset's rows. */
+/** The samples of some rows of a dataset (one service's data in a block). */
 export interface SamplePage {
   /** All rows of the dataset. `firstSample` indexes `samples`, but only for the selected rows. */
   readonly rows: RowColumns;

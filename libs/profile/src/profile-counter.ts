@@ -13,7 +13,10 @@ import { grown } from "@hearth/columns";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { RowColumns } from "./profile-columns.ts";
 
-/** A key holds a profile ID, a scope, a period and the two halves of a time. */
+/**
+ * The 32-bit words of a set's key: four for the profile ID, one each for `scope` and `period` (see
+ * `add`), and two for the time.
+ */
 const KEY_WORDS = 8;
 
 /** Returns the number of profiles that contributed to a row. */
@@ -39,7 +42,7 @@ export class ProfileCounter {
    */
   add(rows: RowColumns, row: number, scope: number, period = 0): number {
     const size = rows.summed ? rows.summed.setProfiles[row]! : 1;
-    // The rows of a summed set have different times.
+    // The rows of a summed set may have different times, so its key leaves the time out.
     const timeMs = size > 1 ? 0 : rows.timeMs[row]!;
     const key = this.#key;
     const id = rows.profileId;

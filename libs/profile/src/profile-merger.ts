@@ -14,7 +14,8 @@ export interface ExcludedRows {
 /**
  * Merges profiles from one service into a single set of columns. It is used both to build segments
  * and to aggregate pushes. In the result, series are sorted by their labels, and rows are sorted by
- * series, time and profile ID. If several rows have the same sort key, only the first is kept.
+ * series, time and profile ID. A row is one profile of one series. If several rows have the same
+ * sort key, only the first is kept.
  */
 export class ProfileMerger {
   readonly #memory: Memory;

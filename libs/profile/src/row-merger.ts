@@ -68,8 +68,8 @@ export class RowMerger {
 
 /*
  * Presents several batches (the profile columns of separate pushes) as one set of rows and samples,
- * in the order and without the duplicates that a merge would remove. Their symbols stay apart,
- * because merging them is what makes a merge expensive.
+ * sorted and deduplicated as a full merge would do it. Their symbols stay apart, because merging
+ * them is what makes a full merge expensive.
  */
 
 /** Joins the series and rows of batches. The result shares no memory with them. */

@@ -45,7 +45,10 @@ export class TimeSums {
   readonly #firstRow: Uint32Array;
   /** The output row of each input row. */
   readonly #target: Uint32Array;
-  /** The first output row of a batch is summed at once, so its input can have any size. */
+  /**
+   * The input of a batch's first output row is added here directly, without being buffered, so it
+   * can have any size.
+   */
   readonly #sums: StacktraceSums;
   /** The other output rows of the batch, and the range of `#buffer` that has their input. */
   readonly #waiting = new Map<number, { readonly first: number; end: number }>();
@@ -140,8 +143,9 @@ export class TimeSums {
 }
 
 /**
- * Returns the time that each row covers, in nanoseconds. We must infer it now: without the
- * individual timestamps, four workers look like one that uploads four times as often.
+ * Returns the time that each row covers, in nanoseconds. We must infer it before summing: without
+ * the individual timestamps, four profiled processes look like one that uploads four times as
+ * often.
  */
 function effectiveDurations({ series, rows }: ProfileRows, memory: Memory): Float64Array {
   const types = series.map(({ labels }) => labelValue(labels, "__profile_type__"));

@@ -160,7 +160,10 @@ export interface RowGroups {
   readonly target: Uint32Array;
   /** For each output row, the input row whose time it takes. */
   readonly timeFrom: Uint32Array;
-  /** Returns an input row's time bucket. Output rows of different buckets never share an ID. */
+  /**
+   * Returns an input row's time bucket, which is unrelated to the `period` column (the sampling
+   * interval). Output rows of different buckets never share an ID.
+   */
   readonly periodOf: (row: number) => number;
 }
 
@@ -216,6 +219,8 @@ function identify(
   const counter = new ProfileCounter();
   const shared = new SharedProfiles();
   const rowProfiles = memory.uint32(count);
+  // A set is the input rows that share a profile ID (see `profile-counter.ts`). Output rows with a
+  // set in common are linked into a group, which one of them, the root, represents.
   const firstRowOfSet: number[] = [];
   for (let row = 0; row < rows.count; row++) {
     const set = counter.add(rows, row, typeOf[rows.series[row]!]!, periodOf(row));

@@ -22,9 +22,13 @@ export function metastorePages(deps: MetastoreDeps): readonly Routes[] {
   return [nodeRoutes(deps), compactionRoutes(deps.leader)];
 }
 
-/** The part of the console that runs next to a query frontend: status APIs and operator pages. */
+/**
+ * The console is the package that serves the UI, and the APIs and pages that show the state of an
+ * installation. This is the part of it that runs next to a query frontend.
+ */
 export class ConsoleService {
   readonly services: readonly ServiceRegistration[];
+  /** Unlike `services`, these are served as admin routes, subject to `-admin-server.mode`. */
   readonly operatorServices: readonly ServiceRegistration[];
   readonly #deps: ConsoleDeps;
   readonly #closing = new AbortController();
@@ -37,7 +41,10 @@ export class ConsoleService {
     this.operatorServices = [clusterService(deps, this.closing)];
   }
 
-  /** Aborts when the public port begins to close. Streams for the Server view must end then. */
+  /**
+   * Aborts when the public port begins to close. The streams that send incoming pushes to the UI's
+   * status page must end then.
+   */
   get closing(): AbortSignal {
     return this.#closing.signal;
   }

@@ -79,6 +79,7 @@ export function distributorMetrics(registry: MetricRegistry) {
       "Number of profiles that could not be stored after they were acknowledged or aggregated.",
       ["tenant"],
     ),
+    // The labels `route` and `primary` are always "segment-writer" and "1".
     downstreamSeconds: histogram(
       "write_path_downstream_request_duration_seconds",
       "Time until the segment writers have stored the batches of a push.",

@@ -31,6 +31,7 @@ export function segmentWriterMetrics(registry: MetricRegistry) {
       buckets.storeSeconds,
       ["status"],
     ),
+    // If an upload is slow, the writer starts a second one in parallel.
     hedgedUploadSeconds: histogram(
       "segment_writer_hedged_upload_duration_seconds",
       "Duration of second uploads.",
@@ -43,6 +44,8 @@ export function segmentWriterMetrics(registry: MetricRegistry) {
       buckets.storeSeconds,
       ["status"],
     ),
+    // A dead letter is a segment's metadata, left in the bucket if the metastore cannot register
+    // it.
     deadLetters: counter("segment_writer_store_metadata_dlq", "Number of attempts to write a dead letter.", [
       "status",
     ]),

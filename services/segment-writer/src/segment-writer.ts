@@ -3,11 +3,15 @@
  * its segment is stored. The code in `flush/` decides when to flush a segment, and the code in
  * `segment/` builds, uploads and registers it.
  *
+ * A push consists of batches (encoded profiles of one service). Within a segment, the batches of
+ * one tenant and service form a dataset.
+ *
  * Invariants:
  *
  * - Every accepted push gets exactly one response.
  * - If a batch is reported as successful, its segment is in object storage and has been either
- *   registered or recorded in a dead letter, from which the metastore registers it later.
+ *   registered or recorded in a dead letter (a copy of its metadata in the bucket), from which the
+ *   metastore registers it later.
  * - The total size of the pushes waiting to be stored never exceeds `maxInFlightBytes`.
  */
 import {

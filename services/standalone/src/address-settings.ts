@@ -49,8 +49,8 @@ export const addressSettings = defineSettings(
 );
 
 /**
- * The addresses for small services: those that use the public APIs as a client would, such as the
- * monitor. They need the addresses only in a process of their own.
+ * The addresses for small services: components that use the public APIs as a client would, such as
+ * `-target=monitor`. They need the addresses only in a process of their own.
  */
 export const smallServiceSettings = defineSettings(
   "Small services",

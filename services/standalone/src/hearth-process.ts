@@ -72,7 +72,7 @@ import { schemas, type HearthSettings } from "./settings.ts";
 type ListenerContent = Pick<ServerDeps, "services" | "routes" | "callers" | "operator" | "observer">;
 
 export interface StartOptions {
-  /** The settings that the operator has given. The memory budget leaves them alone. */
+  /** The flags that the operator has set. `planBudget` fits only the others to the memory limit. */
   readonly givenFlags: ReadonlySet<string>;
   /** Warnings from parsing the settings, which are logged first. */
   readonly warnings: readonly string[];
@@ -239,7 +239,10 @@ export class HearthProcess implements AsyncDisposable {
     await this.#context.resources.disposeAsync();
   }
 
-  /** Lets maintenance commands use this run of the server, until it is closed. */
+  /**
+   * Lets maintenance commands, such as `delete-profiles`, reach this run of the server until it is
+   * closed.
+   */
   #enableMaintenance({ port, adminPort }: { port: number; adminPort: number | undefined }): void {
     const context = this.#context;
     const { addresses, adminServer, server, httpTls } = this.#settings;

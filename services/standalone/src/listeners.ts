@@ -1,4 +1,4 @@
-/** Translates the settings of the server into those of its three ports. */
+/** Translates the server's settings into those of its three ports: public, admin and internal. */
 import { FailedPreconditionError } from "@hearth/errors";
 import { defaultLimits, serverTls, type ListenerSettings, type ListenPlace } from "@hearth/server";
 import type { Logger } from "@hearth/telemetry";

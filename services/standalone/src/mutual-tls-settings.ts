@@ -11,7 +11,7 @@ export function mutualTlsSettings({
 }: PeerSettings): Record<"grpc" | "raft", TlsPaths & PeerNames> {
   const { serverName, allowedNames, certPath } = internalTls;
   const names = allowedNames.length > 0 || serverName === "" ? allowedNames : [serverName];
-  const inherits = metastore.tlsAllowedNames.length === 0 && metastore.tlsCertPath === certPath;
+  const raftUsesSameNames = metastore.tlsAllowedNames.length === 0 && metastore.tlsCertPath === certPath;
   return {
     grpc: {
       ...internalTls,
@@ -23,7 +23,7 @@ export function mutualTlsSettings({
       caPath: metastore.tlsCaPath,
       certPath: metastore.tlsCertPath,
       keyPath: metastore.tlsKeyPath,
-      allowedNames: inherits ? names : metastore.tlsAllowedNames,
+      allowedNames: raftUsesSameNames ? names : metastore.tlsAllowedNames,
       flag: "-metastore.raft.tls-allowed-names",
     },
   };

@@ -59,10 +59,10 @@ const THREAD_IDLE_MS = 30_000;
  */
 export class ProcessContext {
   readonly settings: HearthSettings;
-  /** The settings without the values that the memory budget has chosen. */
+  /** The settings as they were loaded, before values were derived from the memory limit. */
   readonly loadedSettings: HearthSettings;
   readonly logger: RootLogger;
-  /** It is set before any service starts. */
+  /** The memory that the worker threads share. It is set before any service starts. */
   memory: MemoryPool | undefined;
   readonly clock: Clock = systemClock;
   readonly random: Random = systemRandom;
@@ -137,6 +137,7 @@ export class ProcessContext {
 
   runs(target: Target): boolean {
     const targets = targetsOf(this.settings.process.target);
+    // The monitor, which checks for regressions and sends alerts, is part of every query frontend.
     if (target === "monitor" && targets.includes("query-frontend")) return true;
     return targets.includes("all") || targets.includes(target);
   }

@@ -5,7 +5,10 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 /** The requests are empty, and unauthenticated clients may send them. */
 const OPTIONS = { roles: "none", readMaxBytes: 64 * 2 ** 10 } as const;
 
-/** Returns the services that tell clients which features and API version the server supports. */
+/**
+ * Returns the services that tell clients which features and API version the server supports.
+ * `hasRuler` says whether recording rules, which create metrics from profiles, are enabled.
+ */
 export function clientFeatures({ hasRuler }: { readonly hasRuler: boolean }): readonly ServiceRegistration[] {
   return [
     implement(

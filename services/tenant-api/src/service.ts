@@ -22,7 +22,10 @@ const MAX_SETTING_BYTES = 2 ** 20;
 const MAX_SMALL_REQUEST_BYTES = 32 * 2 ** 10;
 
 export interface TenantApiDeps extends RecordingRulesDeps, AdHocDeps {
-  /** The threads that read ad hoc files. They belong to the caller, who stops them. */
+  /**
+   * The threads that read ad hoc files, which users upload to view them without ingesting them. The
+   * threads belong to the caller, who stops them.
+   */
   readonly threads: Threads;
   readonly tenantSettings: TenantSettings;
   readonly deletions: DeletionClient;
@@ -111,7 +114,10 @@ function drilldownServices(deps: TenantApiDeps): ServiceRegistration[] {
   ];
 }
 
-/** Files are stored compressed, so drawing one takes many times its size. */
+/**
+ * Predicts a task's memory. Files are stored compressed, so turning one into a flame graph (`draw`)
+ * takes many times its size.
+ */
 function predict({ name }: PoolTask<typeof tasks>, inputBytes: number): MemoryNeed {
   return { kind: "merge", bytes: (name === "draw" ? 40 : 4) * inputBytes, minBytes: 2 * inputBytes };
 }

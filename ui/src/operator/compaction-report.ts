@@ -15,7 +15,10 @@ import { formatDuration, formatZone } from "@hearth/reports/text/times";
 import { BLOCK_COLUMNS, type Column, timeText } from "./columns.ts";
 import type { BlockSummary } from "./page-data.ts";
 
-/** The response of `GET /compaction?blocks`. `blocks` describes the quarantined blocks. */
+/**
+ * The response of `GET /compaction?blocks`. `blocks` describes the quarantined blocks. `logTimeMs`
+ * is the time of the metastore's last Raft command, which serves as the current time.
+ */
 export type Report = Json<GetCompactionReportResponse> & { readonly blocks?: readonly BlockSummary[] };
 
 export function factsOf({ levels = [], jobCount = 0, tombstones, logTimeMs = "0" }: Report): string[] {
@@ -93,7 +96,7 @@ export const TENANT_COLUMNS: readonly Column<Json<TenantReport>>[] = [
   ["Downsampling", downsamplingOf, "prose"],
 ];
 
-/** Names the blocks of a stored level. */
+/** Says what kind of blocks a compaction level holds. */
 function blocksAt(level: number): string {
   const kind = kindOfLevel(level);
   if (kind.type === "downsampled") return `sums per ${formatDuration(kind.resolutionMs)}`;

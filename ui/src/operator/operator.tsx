@@ -1,5 +1,5 @@
-// The script for the operator pages and the sign-in form. It is separate from that of the views,
-// because it also has to work in processes without a query frontend.
+// The script for the operator pages and the sign-in form. It is separate from that of the views
+// (the main UI's tabs), because it also has to work in processes without a query frontend.
 import "../styles/tokens.css";
 import "../styles/base.css";
 import "../controls/controls.css";

@@ -53,7 +53,10 @@ export interface NodeView {
 /** The suffrage (voting status) of a running node that was removed, or never added. */
 export const NO_SUFFRAGE = "none";
 
-/** A change to the group is rejected if its `current-term` is outdated, unless it is this one. */
+/**
+ * The server rejects a change to the Raft group if the form field `current-term` is outdated. This
+ * value skips that check.
+ */
 export const ANY_TERM: bigint = 2n ** 64n - 1n;
 
 /** The response of `POST /metastore-client-test`. */

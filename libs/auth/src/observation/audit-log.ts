@@ -61,6 +61,7 @@ export class AuditLog {
     if (fields) this.#logger.warn("request rejected", fields);
   }
 
+  /** Records the reload of the file that `flag` names. `problem` is set if the reload failed. */
   recordReload(flag: string, problem?: string): void {
     const fields = { action: "reload", target: flag };
     if (problem === undefined) this.#logger.info("file reloaded", { ...fields, outcome: "success" });

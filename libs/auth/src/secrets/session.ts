@@ -1,7 +1,7 @@
 /**
- * A browser's session lives in a sealed (encrypted and authenticated) cookie, so that any frontend
- * accepts it. It says only who has signed in. Rights are looked up for each request, so changes to
- * the token file apply at once.
+ * A browser's session lives in a sealed (encrypted and authenticated) cookie, so that any process
+ * with the shared secret accepts it. It says only who has signed in. Rights are looked up for each
+ * request, so changes to `-auth.file` apply at once.
  */
 import type { Random } from "@hearth/runtime";
 

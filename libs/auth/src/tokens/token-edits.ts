@@ -6,7 +6,7 @@ import { parseAuthFile, type TokenEntry } from "./auth-file.ts";
 import { maskTokens, shortHash } from "./token.ts";
 
 export interface AuthFileText {
-  /** It appears in error messages. */
+  /** The path is used only in error messages. */
   readonly path: string;
   /** It is empty if the file does not exist yet. */
   readonly text: string;
@@ -21,6 +21,7 @@ export interface NewEntry {
   readonly expires?: string | undefined;
 }
 
+/** YAML's flow style writes a list on one line, as in `[a, b]`. */
 const FLOW = { flow: true };
 
 /**
@@ -112,7 +113,10 @@ function textOf(document: Document, { path, text }: AuthFileText): string {
   return /: \[ \w/u.test(text) ? written : withoutPaddedLists(written);
 }
 
-/** The library pads both `{ a: b }` and `[ a ]`, or neither. Most people pad only the first. */
+/**
+ * Turns `[ a ]` into `[a]`. The YAML library puts spaces inside both braces and brackets, or
+ * neither, but most people write `{ a: b }` and `[a]`.
+ */
 function withoutPaddedLists(text: string): string {
   // The lexer inserts these control characters as markers.
   const parts = [...new Lexer().lex(text)].filter((part) => !["\u0002", "\u0018", "\u001F"].includes(part));

@@ -19,7 +19,10 @@ export function hashToken(token: string): string {
   return hash("sha256", token);
 }
 
-/** Returns the start of a hash, which tells the hashes of one token apart in metrics and lists. */
+/**
+ * Returns the start of a hash, for metrics and lists. A named token has several hashes while its
+ * secret is being rotated, and this tells them apart.
+ */
 export function shortHash(sha256: string): string {
   return sha256.slice(0, 8);
 }

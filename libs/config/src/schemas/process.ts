@@ -2,7 +2,7 @@ import { defineSettings, setting } from "../setting.ts";
 
 /**
  * The services that can be selected with `-target`. The value `all` runs every service in one
- * process, and `query-frontend` includes `monitor`.
+ * process, and `query-frontend` includes `monitor`, which looks for regressions and sends alerts.
  */
 export const TARGETS = [
   "all",

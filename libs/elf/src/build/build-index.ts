@@ -52,7 +52,10 @@ export interface BuiltIndex {
 const MAX_NON_GO_BYTES = 1024;
 const MAX_CODE_RANGES = 64;
 const MAX_ASSUMED_SECTION_BYTES = 2 ** 31;
-/** Demangling makes real names a few times longer, but crafted ones 2,000 times. */
+/**
+ * Demangling makes real names a few times longer, but crafted ones 2,000 times. So we allow this
+ * many characters per byte of input, on top of the fixed allowance below.
+ */
 const DEMANGLED_PER_BYTE = 16;
 const FREE_DEMANGLED_CHARACTERS = 16 << 20;
 
@@ -174,9 +177,9 @@ function codeRangesOf(elf: ElfFile): readonly CodeRange[] {
 }
 
 /**
- * Alloy's and Parca's stripped files keep the address of each section, but not its size. We assume
- * that it reaches to the next one. Overestimating is harmless, because functions have their own
- * sizes.
+ * The stripped files that Grafana Alloy and Parca upload keep the address of each section, but not
+ * its size. We assume that a section reaches to the next one. Overestimating is harmless, because
+ * functions have their own sizes.
  */
 function assumedSizeOf({ type, address }: Section, { sections }: ElfFile): number {
   if (type !== SectionType.noBits || address === 0) return 0;

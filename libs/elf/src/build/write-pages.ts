@@ -5,7 +5,10 @@ import type { EncodedPage } from "../format/index-header.ts";
 import { PageWriter } from "../format/index-page.ts";
 import { MAX_NAME_LENGTH } from "../names/short-names.ts";
 
-/** A page ends at either size. Small pages let a query decode little more than its hot code. */
+/**
+ * A page ends at either limit. With small pages, a query decodes little besides the addresses that
+ * it looks up.
+ */
 const PAGE_ROWS = 4096;
 const PAGE_BYTES = 256 << 10;
 const UNNAMED_CALL = "[inlined]";
@@ -73,8 +76,12 @@ class PageBuilder {
   readonly #shortNames: Uint32Array;
   /** Whether each string of the map has been counted as the name of a function. */
   readonly #isCounted: Uint8Array;
-  /** Numbers the calls of the current page, by their call in the map and their symbol. */
+  /**
+   * Numbers the calls of the current page. An inlined call's key is its row in `CodeMap.calls` and
+   * its symbol. A function's key is 0 and its name.
+   */
   #calls = callNumbers();
+  /** Maps the ID of a string in the code map to its number in the current page. */
   readonly #strings = new Map<number, number>();
 
   constructor(map: CodeMap, shorten: NameShortener) {
@@ -88,10 +95,10 @@ class PageBuilder {
   add(offset: number, symbol: number, call: number, file: number, line: number): boolean {
     const writer = this.#writer;
     if (writer.rowCount === PAGE_ROWS || writer.sizeBytes >= PAGE_BYTES) this.#endPage();
-    const own = this.#call(call, symbol);
-    if (own === 0) writer.addRow(offset, 0, 0, 0);
-    else writer.addRow(offset, own, this.#string(file), line);
-    return own !== 0;
+    const pageCall = this.#call(call, symbol);
+    if (pageCall === 0) writer.addRow(offset, 0, 0, 0);
+    else writer.addRow(offset, pageCall, this.#string(file), line);
+    return pageCall !== 0;
   }
 
   finish(): EncodedPage[] {
@@ -102,7 +109,7 @@ class PageBuilder {
   #endPage(): void {
     this.#map.budget.step(this.#writer.sizeBytes >>> 4);
     const page = this.#writer.finish();
-    // The pages are copied when they are joined.
+    // Count the page's memory twice, because it is copied when the pages are joined.
     this.#map.budget.take(2 * page.frame.length);
     this.#pages.push(page);
     this.#calls = callNumbers();
@@ -115,15 +122,16 @@ class PageBuilder {
    */
   #call(call: number, symbol: number): number {
     const { calls } = this.#map;
+    // Fields 0 to 3 of a call are its caller, name, file and line.
     const caller = calls.get(call, 0);
     if (caller === 0) return this.#function(symbol || calls.get(call, 1));
     const known = this.#calls.find(call, symbol);
     if (known >= 0) return known;
-    const ownCaller = this.#call(caller, symbol);
-    if (ownCaller === 0) return 0;
+    const pageCaller = this.#call(caller, symbol);
+    if (pageCaller === 0) return 0;
     // The mangled names of inlined calls would be most of the index, so we keep only short ones.
     const name = this.#string(this.#shortName(calls.get(call, 1)));
-    this.#writer.addCall(ownCaller, name, name, this.#string(calls.get(call, 2)), calls.get(call, 3));
+    this.#writer.addCall(pageCaller, name, name, this.#string(calls.get(call, 2)), calls.get(call, 3));
     return this.#calls.intern(call, symbol);
   }
 

@@ -57,7 +57,7 @@ const TAG_SUBPROGRAM = 0x2e;
 const MAX_CODE = 1 << 20;
 const MAX_ATTRIBUTES = 255;
 const HAS_CHILDREN = 4;
-/** The memory of a table's objects. */
+/** The estimated memory of an `Abbreviations` object, apart from the contents of its arrays. */
 const TABLE_BYTES = 512;
 
 /** The attributes of one entry. The object is reused for many entries. */
@@ -104,7 +104,10 @@ export class Abbreviations {
     this.#encoding = encoding;
   }
 
-  /** Reads the code of the next entry. Returns 0 if it ends a list of children. */
+  /**
+   * Reads the next entry's code, and returns its abbreviation, or 0 at the end of a list of
+   * children.
+   */
   next(input: Cursor): number {
     const code = input.unsigned();
     if (code === 0) return 0;

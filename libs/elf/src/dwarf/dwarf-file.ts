@@ -20,14 +20,17 @@ const SECTIONS = [
 ] as const;
 export type DwarfSections = Readonly<Record<(typeof SECTIONS)[number], Cursor>>;
 
-/** The bytes that a unit of DWARF 5 has after the common header, by its type. */
+/**
+ * The bytes that a unit of DWARF 5 has after the common header, by its type: `DW_UT_type` (2),
+ * `DW_UT_skeleton` (4), `DW_UT_split_compile` (5) and `DW_UT_split_type` (6).
+ */
 const EXTRA_HEADER_BYTES: Readonly<Record<number, (offsetBytes: number) => number>> = {
   2: (offsetBytes) => 8 + offsetBytes,
   4: () => 8,
   5: () => 8,
   6: (offsetBytes) => 8 + offsetBytes,
 };
-/** The memory of a unit's objects. */
+/** The estimated memory of a `Unit` object, which is charged to the budget. */
 const UNIT_BYTES = 1024;
 
 /** @throws {ResourceExhaustedError} before reading anything, if the sections exceed the budget. */

@@ -21,9 +21,12 @@ const SET_ADDRESS = 2;
 
 /** Holds the lines of one compilation unit at a time. */
 export class LineProgram {
-  /** Rows of offset, index of the file, and line. Offsets do not decrease within a sequence. */
+  /**
+   * Each row is [code offset from `CodeMap.base`, file index, line]. Offsets do not decrease within
+   * a sequence.
+   */
   readonly rows: Table;
-  /** Contiguous pieces of code, as rows of first row, end row and end offset. */
+  /** Contiguous pieces of code, each as [first row, end row (exclusive), end offset]. */
   readonly sequences: Table;
   readonly #map: CodeMap;
   /** The first row of the current sequence, and its address. */

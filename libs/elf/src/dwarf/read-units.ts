@@ -133,6 +133,8 @@ class UnitReader {
     const firstRow = sequences.get(sequence, 0);
     const endRow = sequences.get(sequence, 1);
     const end = sequences.get(sequence, 2);
+    // Each entry of `calls` is [offset, the innermost call from there on]. `step` is the entry that
+    // covers the current offset, or -1 before the first.
     let step = calls.lastAtMost(rows.get(firstRow, 0));
     const firstStep = step;
     for (let row = firstRow; row < endRow; row++) {
@@ -154,6 +156,7 @@ class UnitReader {
 
 type RangeVisitor = (start: number, end: number) => void;
 
+/** The kinds of entries in a DWARF 5 range list (`DW_RLE_*`). */
 const Entry = {
   end: 0,
   baseIndex: 1,

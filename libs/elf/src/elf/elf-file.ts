@@ -47,6 +47,10 @@ export const SegmentFlag = { executable: 1 } as const;
 /** The byte offset of a field in a 32-bit file and in a 64-bit file. */
 type Position = readonly [number, number];
 
+/**
+ * The positions of the header fields that describe a table. `expected` is no position, but the size
+ * of an entry in a 32-bit and in a 64-bit file.
+ */
 const SECTION_TABLE = {
   offset: [32, 40],
   entryBytes: [46, 58],
@@ -119,6 +123,7 @@ export async function readBuildIds(elf: ElfFile): Promise<string[]> {
 async function readSections(source: RangeSource, header: Fields): Promise<Section[]> {
   const rows = await readTable(source, header, SECTION_TABLE);
   const regions = rows.map(sectionOf);
+  // The header's `e_shstrndx` is the index of the section that holds the sections' names.
   const { offset = 0, fileBytes = 0 } = regions[header.uint16([50, 62])] ?? {};
   let names: Buffer = Buffer.alloc(0);
   if (fileBytes > 0) {
@@ -257,7 +262,7 @@ export function debugInfoLevelOf(elf: ElfFile): DebugInfoLevel {
   return findSection(elf, ".dynsym") ? DebugInfoLevel.exportedNames : DebugInfoLevel.none;
 }
 
-/** Tells whether a file has its program's variables, which Alloy and Parca strip with the code. */
+/** Tells whether a file has its data sections. Alloy and Parca strip them along with the code. */
 export function hasData(elf: ElfFile): boolean {
   return findSection(elf, ".noptrdata", ".data") !== undefined;
 }

@@ -17,7 +17,10 @@ const UNDERSCORE = 0x5f;
 /** Separates a name from its version, as in `memcpy@GLIBC_2.14`. */
 const AT_SIGN = 0x40;
 
-/** Collects functions from several tables, and keeps the alias of each that ranks first. */
+/**
+ * Collects functions from several symbol tables. If a function has several names (aliases), we keep
+ * the one with the lowest `rankOf`.
+ */
 export class FunctionSymbols {
   readonly #map: CodeMap;
   /** Rows of start, end, name and rank. */
@@ -55,6 +58,7 @@ export class FunctionSymbols {
     for (let row = 0; row < order.length; row++) order[row] = row;
     const compare = (a: number, b: number, field: number): number =>
       found.get(a, field) - found.get(b, field);
+    // Sort by start, then by descending end, then by rank.
     order.sort((a, b) => compare(a, b, 0) || compare(b, a, 1) || compare(a, b, 3) || a - b);
     let previous = -1;
     for (const row of order) {
@@ -81,7 +85,10 @@ export class FunctionSymbols {
   }
 }
 
-/** Ranks the aliases of a function, so that `malloc` comes before `__libc_malloc`. */
+/**
+ * Ranks the aliases of a function, lowest first: non-local names, then fewer leading underscores,
+ * then shorter names. So `malloc` comes before `__libc_malloc`.
+ */
 function rankOf(name: Uint8Array, binding: number): number {
   let underscores = 0;
   while (underscores < 3 && name[underscores] === UNDERSCORE) underscores++;

@@ -19,11 +19,15 @@ export interface IndexHeader {
 }
 
 export interface EncodedPage {
+  /** The offset of the first code that the page describes. */
   readonly start: number;
+  /** The page's bytes, as a zstd frame (not a stack frame). */
   readonly frame: Buffer;
 }
 
+/** The letters `HSYM`, read as a little-endian number. */
 const MAGIC = 0x4d595348;
+/** An index starts with the magic number, the version and the compressed header's length. */
 const PREFIX_BYTES = 12;
 
 export function encodeIndex(

@@ -10,9 +10,15 @@ import {
   type IndexHeader,
 } from "./index-header.ts";
 
-/** The fields of a function or an inlined call. The file and line are those of the call site. */
+/**
+ * The position of each field in an entry of `IndexPage.calls`, which is `width` numbers long. An
+ * entry is a function or an inlined call. The file and line are those of the call site.
+ */
 export const Call = { caller: 0, name: 1, systemName: 2, file: 3, line: 4, width: 5 } as const;
-/** The fields of a row, which describes the code from its offset up to that of the next row. */
+/**
+ * Like `Call`, for `IndexPage.rows`. A row describes the code from its offset up to that of the
+ * next row.
+ */
 export const Row = { offset: 0, call: 1, file: 2, line: 3, width: 4 } as const;
 
 /** A page refers to nothing outside itself. The string 0 is empty, and the call 0 means none. */

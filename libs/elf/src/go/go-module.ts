@@ -17,8 +17,10 @@ export interface GoModule {
   /** The address that the offsets of functions refer to. */
   readonly textStart: number;
   readonly names: Cursor;
+  /** `cutab`: for each compilation unit, the offsets in `files` of its source paths. */
   readonly unitFiles: Cursor;
   readonly files: Cursor;
+  /** `pctab`: the tables that map a function's addresses to values, such as line numbers. */
   readonly values: Cursor;
   readonly functions: Cursor;
   /** Possible addresses of `gofunc`, the data that holds the inlined calls. */
@@ -29,7 +31,10 @@ const WORD_BYTES = 8;
 const MAGIC_1_18 = 0xfffffff0;
 const MAGIC_1_20 = 0xfffffff1;
 const HEADER_BYTES = 72;
-/** Positions in `moduledata`, in words. Go releases keep adding fields before `gofunc`. */
+/**
+ * The positions of `text` and `gofunc` in `moduledata`, in words. Go releases keep adding fields
+ * before `gofunc`, so it has several possible positions.
+ */
 const TEXT_FIELD = 22;
 const DATA_FIELDS = [40, 38, 39, 41, 42, 43, 44, 45, 46];
 const MODULE_BYTES = 47 * WORD_BYTES;
@@ -78,7 +83,8 @@ export async function findGoModule(sections: LoadedSections): Promise<GoModule |
     new Cursor(bytes.subarray(header.seek(word(index)).position), ".gopclntab");
   const module = await findModuleData(sections, [address, address + word(4)]);
   const field = (index: number): number => module?.seek(index * WORD_BYTES).address() ?? 0;
-  // Since Go 1.26, the header has 0 here. With cgo, `.text` starts with C code and would be wrong.
+  // Since Go 1.26, word 3 of the header is 0. With cgo, `.text` starts with C code, so its address
+  // is only the last resort.
   const textStart = field(TEXT_FIELD) || word(3) || ownTextStart(sections.elf);
   if (textStart === 0) throw header.corrupt("nothing tells where its code starts");
   return {
@@ -114,6 +120,7 @@ async function findTable(sections: LoadedSections): Promise<{ bytes: Buffer; add
   for (let at = 0; at + HEADER_BYTES <= bytes.length; at += WORD_BYTES) {
     const magic = bytes.readUInt32LE(at);
     if (magic !== MAGIC_1_20 && magic !== MAGIC_1_18) continue;
+    // Two zero bytes, the instruction size (`stepBytes`) and the pointer size follow the magic.
     if (bytes.readUInt16LE(at + 4) === 0 && [1, 4].includes(bytes[at + 6]!) && bytes[at + 7] === WORD_BYTES)
       return { bytes: bytes.subarray(at), address: section.address + at };
   }

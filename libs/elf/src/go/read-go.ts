@@ -13,7 +13,10 @@ export interface GoCode {
   readonly names: ReadonlySet<number>;
 }
 
-/** Source: `inlinedCall` in Go's runtime, before and since Go 1.20. */
+/**
+ * The size of an inlined call, and the byte offsets of its name and of its position in the calling
+ * function. Source: `inlinedCall` in Go's runtime, before and since Go 1.20.
+ */
 const CALL_LAYOUTS = {
   old: { sizeBytes: 20, name: 12, position: 16 },
   current: { sizeBytes: 16, name: 4, position: 8 },
@@ -120,7 +123,10 @@ class GoReader {
     }
   }
 
-  /** A call names an instruction of its caller, whose position in the source is the call site. */
+  /**
+   * Adds an inlined call and its callers to the map. Go stores the offset of an instruction in the
+   * caller, and that instruction's file and line are the call site.
+   */
   #call(fn: GoFunction, index: number, depth: number): { call: number; frameCount: number } {
     // Even in real binaries, a chain of callers can form a loop, so the depth is limited.
     const known = this.#calls.get(depth < MAX_FRAMES ? index : NONE);
@@ -169,7 +175,10 @@ const NONE = 0xffffffff;
 const PCDATA_INLINE_INDEX = 2;
 const FUNCDATA_INLINE_TREE = 3;
 
-/** A function's row. Its tables are offsets into `GoModule.values`, or 0 if they are missing. */
+/**
+ * A function's entry in Go's tables. The `…Table` fields are offsets into `GoModule.values`, or 0
+ * if the table is missing. `name` is an offset into `GoModule.names`.
+ */
 export interface GoFunction {
   readonly address: number;
   readonly name: number;
@@ -178,7 +187,7 @@ export interface GoFunction {
   readonly callTable: number;
   /** The index of the first file of the function's package in `GoModule.unitFiles`. */
   readonly firstFile: number;
-  /** The offset of the function's inlined calls from `gofunc`, or {@link NONE}. */
+  /** The offset of the function's inlined calls in Go's `gofunc` data, or {@link NONE}. */
   readonly inlinedCalls: number;
 }
 

@@ -91,6 +91,7 @@ function withLimits(wasm: Uint8Array): Uint8Array {
       invariant(declared.integer() === 1 && declared.integer() === 0, "the module has one unlimited memory");
       const initialPages = declared.integer();
       const limited = new ByteWriter();
+      // One memory, the flag for "has a maximum", the minimum and the maximum.
       for (const value of [1, 1, initialPages, initialPages + HEAP_PAGES]) limited.integer(value);
       contents = limited.written();
     } else if (id === CODE_SECTION) contents = withCountedCalls(contents);

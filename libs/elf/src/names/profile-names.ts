@@ -6,9 +6,14 @@ const MAX_CACHE_BYTES = 8 << 20;
 const ENTRY_BYTES = 96;
 /** V8 hashes longer strings by their length alone, which would make the cache slow. */
 const MAX_SYMBOL_LENGTH = 16_000;
+/** The characters that the demangler may read and write for one request or file. */
 const MAX_CHARACTERS = 16 << 20;
-const FREE_CALLS = 1_000_000;
-/** The 219,000 names of Node.js and the Rust compiler need at most 25 demangler calls per byte. */
+/**
+ * The demangler's work is measured in function calls inside its WebAssembly module. A request
+ * starts with this many, and each name adds `CALLS_PER_BYTE` for each of its bytes.
+ */
+const INITIAL_CALLS = 1_000_000;
+/** The 219,000 names of Node.js and the Rust compiler need at most 25 calls per byte. */
 const CALLS_PER_BYTE = 32;
 
 /**
@@ -31,7 +36,7 @@ export class ProfileNames {
    * the names beyond that limit stay as they are, as do invalid ones.
    */
   demangler(): (symbol: string) => string {
-    const budget = { callsLeft: FREE_CALLS };
+    const budget = { callsLeft: INITIAL_CALLS };
     const names = new ShortNames((name) => {
       budget.callsLeft += CALLS_PER_BYTE * name.length;
       return (this.#demangle ??= createDemangler(this.#readModule()))(name, budget);

@@ -13,11 +13,11 @@ const RUST = /^_R|^_ZN.+17h[\da-f]{16}E/u;
 const OPERATOR = /operator ?(?:\(\)|\[\]|<=>|->\*?|<<=?|>>=?|[<>]=?)/uy;
 const QUALIFIERS = /(?: (?:const|volatile|restrict|&&?))*/uy;
 const ANONYMOUS = "(anonymous namespace)";
-/** Each failure takes a while, so a file with many crafted names keeps the rest mangled. */
+/** A failed attempt to demangle is slow, so after this many, the remaining names stay mangled. */
 const MAX_FAILURES = 8;
 /** Names are cut to this length before they are stored. */
 export const MAX_NAME_LENGTH = 1024;
-/** No index keeps this much of a name. */
+/** We stop shortening a C++ name at this length, because it is cut to less before it is stored. */
 const MAX_SHORT_LENGTH = 2048;
 
 /** Shortens the names of one file. */

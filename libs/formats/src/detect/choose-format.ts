@@ -96,7 +96,8 @@ function formatByExtension(bytes: Uint8Array, fileName: string): FileFormat | un
   const extension = /\.(\w+)$/.exec(fileName.replace(/\.gz$/, ""))?.[1];
   const format = formatNamed(extension ?? "");
   if (format === undefined || FORMATS[format].isDetected === "always") return undefined;
-  // Differential profiles are named like folded stacks, so `.folded` only decides doubtful cases.
+  // Differential profiles (two counts per line) also end in `.folded`, so we trust that extension
+  // only if the lines end with numbers but are not clearly stacks.
   return format !== "folded" || shapeOf(toUtf8(bytes)) === "numbered-lines" ? format : undefined;
 }
 

@@ -21,7 +21,7 @@ export function detectFormat(bytes: Uint8Array): FileFormat | undefined {
   return detectJson(text) ?? detectStacks(text);
 }
 
-/** Returns the format of a file that has a known signature, unless it is one that we can read. */
+/** Recognizes a file from a tool whose format we cannot read. Returns undefined for all others. */
 export function otherToolsFormat(bytes: Uint8Array): ForeignFormat | undefined {
   const format = recognizeForeignFormat(bytes);
   return format?.isGeneric === true || format?.readableAs !== undefined ? undefined : format;

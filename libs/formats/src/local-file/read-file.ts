@@ -9,7 +9,7 @@ import { pushedProfiles, unwrap } from "./unwrap.ts";
 export interface FileOptions {
   /** Overrides format detection. */
   readonly format?: FileFormat | undefined;
-  /** Whether the file came from this server, so its Go stacks must not be repaired again. */
+  /** Whether the file is the result of a Hearth query. See `NormalizeOptions.isQueryResult`. */
   readonly isQueryResult?: boolean;
   readonly demangle?: Demangle;
 }
@@ -24,7 +24,7 @@ export interface FileContent {
 }
 
 /**
- * Reads a file as the server would. It may also be the body of an agent's request.
+ * Reads a file as the server would. The file may also be a saved request body from an agent.
  *
  * @throws {InvalidArgumentError} if the file is unreadable.
  * @throws {NotFoundError} if it has no samples.

@@ -27,6 +27,8 @@ export function canonicalLocations(profile: PprofProfile, memory: Memory): Canon
 }
 
 /**
+ * Computes `CanonicalLocations.first` with a hash table that is at most half full.
+ *
  * Nothing but a return may follow this loop. V8 optimizes the loop during its first run, and a
  * later statement that had not run by then would cause a deoptimization on every call.
  */

@@ -1,5 +1,6 @@
 import type { WorkingProfile } from "./working-profile.ts";
 
+/** Pyroscope calls a profiling agent a "spy". */
 const LANGUAGE_OF_SPY = new Map([
   ["dotnetspy", "dotnet"],
   ["gospy", "go"],

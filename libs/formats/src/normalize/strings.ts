@@ -93,7 +93,7 @@ function characterStart(bytes: Uint8Array, start: number, end: number): number {
   return start;
 }
 
-/** Matches are recorded per block of 8 bytes. */
+/** `stringsThatMayMatch` records its matches per block of 2^3 bytes. */
 const BLOCK_BITS = 3;
 /**
  * We turn this many bytes into text at a time. V8 maps fresh memory for a text above 128 KiB, which

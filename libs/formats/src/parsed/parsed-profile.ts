@@ -9,8 +9,8 @@ export interface ParsedProfile {
   readonly startUnixNanos?: bigint;
   readonly durationNanos?: number;
   /**
-   * A precise reading of the profiler's clock, if the file has one. Recordings of two processes
-   * differ in it even if their samples are equal.
+   * A precise reading of the profiler's clock, if the file has one. It tells apart the recordings
+   * of two processes with equal samples, so that the second is not taken for a retry.
    */
   readonly clockReading?: string | undefined;
   /** The stacks that the samples refer to. Several profiles may share one tree. */

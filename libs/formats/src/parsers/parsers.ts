@@ -19,12 +19,15 @@ interface Parser {
   readonly parse: (bytes: Uint8Array, options: RecordingOptions & OptionsWithKind) => Iterable<ParsedProfile>;
   /** Whether the file's first bytes prove that it has this format. */
   readonly hasSignature?: (bytes: Uint8Array) => boolean;
-  /** A JSON file has this format if it contains all keys of one of these lists. */
+  /**
+   * A JSON file has this format if it contains all keys of one of these lists. A nested key is
+   * written as a path, such as `head.hitCount`.
+   */
   readonly jsonKeys?: readonly (readonly string[])[];
   readonly isLineBased?: boolean;
 }
 
-/** A format that claims to be always detected must say how. */
+/** Requires `hasSignature` or `jsonKeys` of a format whose `isDetected` is `always`. */
 type DetectionOf<Format extends RecordingFormat> = (typeof FORMATS)[Format]["isDetected"] extends "always"
   ? Required<Pick<Parser, "hasSignature">> | Required<Pick<Parser, "jsonKeys">>
   : unknown;

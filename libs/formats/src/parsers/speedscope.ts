@@ -145,7 +145,10 @@ class ProfileReader {
 }
 
 export type SpeedscopeOptions = OptionsWithKind & {
-  /** Whether the sender chose `kind` with a suffix such as `.wall`, or it is just a default. */
+  /**
+   * Whether the sender chose `kind` with a suffix on the service name, as in `shop.wall`. Otherwise
+   * `kind` is just a default.
+   */
   readonly hasKindSuffix?: boolean | undefined;
 };
 

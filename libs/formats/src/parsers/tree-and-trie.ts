@@ -8,7 +8,7 @@ import { FrameNames } from "../reading/frame-names.ts";
 import { SEMICOLON } from "../reading/text.ts";
 
 /**
- * Parses the binary `tree` format, in which every node except the root is one frame.
+ * Parses Pyroscope's binary `tree` format, in which every node except the root is one frame.
  *
  * @throws {FormatError} if the data is malformed.
  */
@@ -44,7 +44,7 @@ const MAX_EXPANSION = 32;
 const EXTRA_BUDGET_BYTES = 1 << 22;
 
 /**
- * Parses the binary `trie` format, a prefix tree whose keys are folded stacks.
+ * Parses Pyroscope's binary `trie` format, a prefix tree whose keys are folded stacks.
  *
  * @throws {FormatError} if the data is malformed.
  */

@@ -12,7 +12,6 @@ import { type EncodePprofInput, PprofTables } from "./pprof-tables.ts";
  * mapping.
  *
  * @throws what `input.checkSize` throws.
-
  */
 export function encodePprof(input: EncodePprofInput): Uint8Array<ArrayBuffer> {
   return new PprofEncoder(new PprofTables(input)).encode();
@@ -82,6 +81,8 @@ class PprofEncoder {
     out.wide(4, mappings.offsetLow[index]!, mappings.offsetHigh[index]!);
     out.number(5, this.#tables.stringNumber(mappings.filename[index]!));
     out.number(6, this.#tables.stringNumber(mappings.buildId[index]!));
+    // Fields 7 to 10 are `has_functions`, `has_filenames`, `has_line_numbers` and
+    // `has_inline_frames`.
     for (let bit = 0; bit < 4; bit++) out.number(7 + bit, (mappings.flags[index]! >>> bit) & 1);
     out.end(message);
   }

@@ -9,6 +9,7 @@ import { InvalidArgumentError, MalformedProfileError } from "@hearth/errors";
 const MAX_DEFLATE_RATIO = 1032;
 /** Extra space after the output, which zlib needs in order to detect the end of the stream. */
 const SLACK_BYTES = 64;
+/** The size of a gzip stream's header (10 bytes) and trailer (8 bytes). */
 const MIN_MEMBER_BYTES = 18;
 
 /**

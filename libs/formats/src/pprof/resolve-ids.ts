@@ -20,6 +20,7 @@ export function resolveIds(ids: IdColumn, references: IdColumn): void {
   const count = ids.low.length;
   if (isSequence(ids)) return resolveSequence(count, references);
   const maxId = ids.high === undefined ? maximum(ids.low) : Infinity;
+  // Use an array indexed by ID, unless it would be much larger than the table.
   if (maxId < 1024 + 8 * count) return resolveDense(ids.low, maxId, references);
   resolveHashed(ids, references);
 }

@@ -4,6 +4,10 @@ import { Int64Builder, tableCapacity, Uint32Builder, Uint64Builder } from "./gro
 import type { PprofLabels, PprofSamples } from "./pprof-profile.ts";
 import { resolveIds, type IdColumn } from "./resolve-ids.ts";
 
+/**
+ * Decodes pprof's `Sample` messages into columns. The numbers in the tags are the field numbers of
+ * `profile.proto`.
+ */
 export class SampleDecoder {
   readonly #reader: WireReader;
   readonly #locationEnd: Uint32Builder;

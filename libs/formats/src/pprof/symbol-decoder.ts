@@ -4,6 +4,10 @@ import { tableCapacity, Uint32Builder, Uint64Builder } from "./growing-columns.t
 import type { PprofFunctions, PprofLines, PprofLocations, PprofMappings } from "./pprof-profile.ts";
 import { hasZeroId, repeatedId, resolveIds, type IdColumn } from "./resolve-ids.ts";
 
+/**
+ * Decodes pprof's `Mapping` messages. Fields 1 to 4 are the ID, start, limit and offset. Fields 7
+ * to 10 are booleans such as `has_functions`, which become the bits of `flags`.
+ */
 export class MappingDecoder {
   readonly #reader: WireReader;
   readonly #id: Uint64Builder;

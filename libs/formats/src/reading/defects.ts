@@ -15,7 +15,10 @@ export class Defects {
     this.#positionName = positionName;
   }
 
-  /** Records one occurrence. `problem` must not contain text from the file. */
+  /**
+   * Records one occurrence. `problem` must not contain text from the file. The kind `loss` means
+   * that a part of the file was lost, and not just a few frames.
+   */
   add(problem: string, position: number, kind?: "loss"): void {
     const known = this.#byProblem.get(problem);
     if (known === undefined) this.#byProblem.set(problem, { count: 1, firstPosition: position, kind });

@@ -17,6 +17,7 @@ const MAX_HEAP_BYTES = 512 << 20;
  */
 const OBJECT_BYTES = 80;
 
+/** Limits for `scanKeyPaths`: the number of keys, their nesting depth and the length of each. */
 const SCANNED_KEYS = 32;
 const SCANNED_DEPTH = 3;
 const SCANNED_KEY_BYTES = 32;
@@ -117,6 +118,7 @@ export function isNumber(value: unknown): value is number {
   return typeof value === "number" && Math.abs(value) < VALUE_LIMIT;
 }
 
+/** Describes a valid weight (a sample's value, see `isWeight`) in error messages. */
 export const WEIGHT = "a number from 0 to 2^63";
 
 export function isWeight(value: unknown): value is number {

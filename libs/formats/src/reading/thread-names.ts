@@ -1,5 +1,5 @@
 const DIGITS = "0123456789";
-/** A main thread has the name of its program, and these end with a digit. */
+/** Programs whose name ends with a digit. Their main thread has that name, so the digit stays. */
 const PROGRAMS: ReadonlySet<string> = new Set(["python2", "python3", "apache2", "sqlite3", "bzip2"]);
 
 /**

@@ -68,7 +68,10 @@ interface TreeInProgress extends Pick<TypedCallTree, "kind" | "type" | "unit"> {
   readonly sink: CallTreeSink;
 }
 
-/** Returns one sample's value. We prefer total / count, as profilers may stray from the period. */
+/**
+ * Returns the value that one sample stands for. If the file also counts its samples, we divide the
+ * total by that count, because a profiler's real interval may differ from its stated period.
+ */
 function sampleValueOf({ kind, period, sink }: TreeInProgress, all: readonly TreeInProgress[]): number {
   const counts = all.find((each) => each.kind === kind && each.type === "samples" && each.unit === "count");
   return counts?.sink.total ? sink.total / counts.sink.total : period;

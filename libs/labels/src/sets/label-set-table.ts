@@ -17,6 +17,7 @@ export class LabelSetTable {
   readonly #labelNumbers = new Map<string, Map<string, number>>();
 
   constructor() {
+    // Reserve number 0 (`EMPTY_SET`) with a pair that no real list can have.
     this.#sets.intern(NO_SET, 0);
   }
 
@@ -31,8 +32,8 @@ export class LabelSetTable {
   }
 
   /**
-   * Returns a function that numbers a series of `index` by its labels `names`, in that order.
-   * Labels that the series does not have are left out.
+   * Returns a function that gives a series of `index` the number of the list of its labels `names`,
+   * in that order. Labels that the series does not have are left out.
    */
   numberer(index: SeriesIndex, names: readonly string[]): (series: number) => number {
     const columns = names
@@ -66,7 +67,7 @@ export class LabelSetTable {
   }
 }
 
-/** The totals and labels of some series, by their numbers. */
+/** The totals and labels of some series, indexed by series number. */
 export interface RankedSeries {
   readonly totals: Float64Array;
   readonly labelsOf: (series: number) => Labels;

@@ -37,7 +37,7 @@ export function sendHtml(reply: FastifyReply, page: string): FastifyReply {
     .send(page);
 }
 
-/** @param root - the relative URL of the top level, for a page that is served further down. */
+/** @param root - the relative URL of the server's root, such as `../` for a nested page. */
 export function sendPage(reply: FastifyReply, page: OperatorPage, root = "./"): FastifyReply {
   return sendHtml(reply, renderOperatorPage(page, root));
 }

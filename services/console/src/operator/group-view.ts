@@ -12,7 +12,10 @@ export type NodeResult =
 /** How long to wait for a node's status before showing the node as unresponsive. */
 const TIMEOUT_MS = 2_000;
 
-/** Asks all metastore nodes for their status. It never rejects: failures are part of the result. */
+/**
+ * Asks all nodes of the metastore's Raft group for their status. It never rejects: failures are
+ * part of the result.
+ */
 export async function fetchGroup(nodes: readonly Member[]): Promise<GroupView> {
   return groupView(await Promise.all(nodes.map((node) => fetchNode(node))));
 }

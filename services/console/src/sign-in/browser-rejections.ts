@@ -34,10 +34,10 @@ function navigationRejection(
   { raw, headers }: FastifyRequest,
   role: RequiredRole,
 ): AuthRejection | undefined {
-  // `Accept` would not do, because some agents ask for HTML too. Over plain HTTP, browsers send
-  // only the second of these headers.
+  // We detect that a browser is opening a page. `Accept` would not do, because some profiling
+  // agents ask for HTML too. Over plain HTTP, browsers send only the second of these headers.
   const isNavigation = headers["sec-fetch-dest"] === "document" || "upgrade-insecure-requests" in headers;
-  // A header takes precedence over the cookie, so signing in would change nothing.
+  // `Authorization` takes precedence over the session cookie, so signing in would change nothing.
   return isNavigation && !headers.authorization ? callerOf(raw).rejectionFor(role) : undefined;
 }
 

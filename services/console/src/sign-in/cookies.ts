@@ -31,7 +31,9 @@ export function setCookie(reply: FastifyReply, { lifetimeMs, isSecure, ...cookie
   void reply.header("set-cookie", header);
 }
 
-/** These headers need no trust, because a client that lies in them affects only its own cookie. */
+/**
+ * We believe these headers from anybody, because a client that lies affects only its own cookie.
+ */
 function usesHttps({ raw, headers }: FastifyRequest): boolean {
   return (
     (raw.socket as Partial<TLSSocket>).encrypted === true ||

@@ -74,7 +74,9 @@ export class OidcProvider {
     return userOf({ ...more, ...idToken }, groupsClaim);
   }
 
-  /** Concurrent sign-ins share one attempt. After a failure, the next sign-in tries again. */
+  /**
+   * Fetches the provider's metadata once for all sign-ins. After a failure, the next one retries.
+   */
   #discover(): Promise<client.Configuration> {
     const issuer = new URL(this.#settings.issuerUrl);
     // The settings allow plain HTTP only for a provider on this machine.
@@ -93,7 +95,10 @@ export class OidcProvider {
     return this.#discovery;
   }
 
-  /** Prefers the form to Basic authentication, whose escaping many providers get wrong. */
+  /**
+   * Adds our client secret to a request. We send it in the form body if the provider allows that,
+   * because many providers get the escaping of Basic authentication wrong.
+   */
   // oxlint-disable-next-line typescript/no-misused-promises -- the library awaits the result
   readonly #authenticate: client.ClientAuth = async (server, ...request) => {
     const secret = await this.#clientSecret();
@@ -116,7 +121,10 @@ export function userOf(
   };
 }
 
-/** The whole name is tried first, because some providers use URLs as the names of claims. */
+/**
+ * Looks up a claim, or a nested one by a dotted path. The whole name is tried first, because some
+ * providers use URLs, which contain dots, as the names of claims.
+ */
 function claimAt(claims: Claims, name: string): unknown {
   return (
     claims[name] ?? name.split(".").reduce<unknown>((value, key) => (value as Claims | null)?.[key], claims)

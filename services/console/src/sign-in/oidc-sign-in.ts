@@ -13,7 +13,10 @@ import type { OidcSettings } from "./oidc-settings.ts";
 const PENDING_COOKIE = "hearth_sign_in";
 const PENDING_MS = 10 * 60_000;
 
-/** A sign-in at the provider. The browser keeps it in a cookie, so any frontend can finish it. */
+/**
+ * A sign-in that has begun at the provider. The browser keeps it in a cookie, so any query frontend
+ * can finish it.
+ */
 export interface PendingSignIn extends Challenge {
   readonly returnPath: string;
   readonly expiresUnixMs: number;
@@ -70,7 +73,7 @@ export class OidcSignIn {
     const sealed = sealWith(target.returnPath);
     setCookie(reply, {
       name: PENDING_COOKIE,
-      // A link that does not fit into a cookie leads to the start page.
+      // If the return path is too long for a cookie, the user returns to the start page instead.
       value: sealed.length <= MAX_COOKIE_VALUE_BYTES ? sealed : sealWith(""),
       lifetimeMs: PENDING_MS,
       isSecure: target.redirectUrl.startsWith("https:"),

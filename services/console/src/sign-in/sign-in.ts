@@ -197,7 +197,10 @@ function describe(error: unknown): string {
 
 export interface OpenSignInDeps {
   readonly auth: Auth | undefined;
-  /** Whether the installation has other processes, which cannot read this one's cookies. */
+  /**
+   * Whether there are several processes but no `-auth.secret-file`, so that they cannot read each
+   * other's cookies.
+   */
   readonly lacksSharedSecret: boolean;
   readonly clock: Clock;
   readonly random: Random;

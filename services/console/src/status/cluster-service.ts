@@ -119,7 +119,10 @@ class ProcessPoller {
 
 const MAX_SENDERS = 100;
 
-/** Adds up what several distributors have seen of each sender. The most recent ones come first. */
+/**
+ * Adds up the pushes of each sender that several distributors rejected as unauthorized. The most
+ * recent senders come first.
+ */
 export function mergeRejectedSenders(senders: readonly RejectedSender[]): RejectedSender[] {
   const newestFirst = senders.toSorted((a, b) => Number(b.lastTimeMs - a.lastTimeMs));
   const groups = Map.groupBy(newestFirst, ({ reason, tokenName, address, forwardedFor, userAgent }) =>

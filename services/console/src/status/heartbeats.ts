@@ -19,8 +19,9 @@ export const UNREACHABLE_AFTER_MS = 4 * INTERVAL_MS;
  */
 const FORGET_AFTER_MS = 5 * 60_000;
 /**
- * For this long after somebody has listed the processes, the senders count as watched. Only then do
- * they check their dependencies for a heartbeat, because checking the bucket costs a request.
+ * For this long after somebody has listed the processes, we respond to heartbeats with `isWatched`.
+ * Only then do the senders include their dependencies' readiness in a heartbeat, because checking
+ * the bucket costs a request.
  */
 const WATCHED_FOR_MS = 30_000;
 const MAX_SENDERS = 1000;

@@ -8,7 +8,7 @@ type Format = (value: number) => string;
 const mebibytes: Format = (value) => `${Number(value.toFixed(2))} MiB`;
 const size: Format = (bytes) => (bytes < 2 ** 20 ? `${bytes} bytes` : mebibytes(bytes / 2 ** 20));
 
-/** The limits that tenants may see. Relabeling rules and placement are for operators only. */
+/** The limits that tenants may see. Others, such as relabeling rules, are for operators only. */
 const VISIBLE_LIMITS = [
   ["ingestionRateMb", "Ingestion rate", orUnlimited((value) => `${mebibytes(value)}/s`)],
   ["ingestionBurstSizeMb", "Ingestion burst", mebibytes],

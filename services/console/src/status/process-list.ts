@@ -54,6 +54,8 @@ export function listProcesses({ responses, failures, unaddressed }: ProcessRepor
     notes.push(
       "Compaction workers and other query frontends are listed only while a metastore node responds.",
     );
+  // Compaction workers are known only from their heartbeats, which a metastore node that has just
+  // started may not have received yet.
   const hasAllHeartbeats = metastores.some(({ uptimeMs }) => uptimeMs > UNREACHABLE_AFTER_MS);
   const unknown = new Set([...unaddressed, ...(hasAllHeartbeats ? [] : ["compaction-worker"])]);
   const missingComponents = REQUIRED_COMPONENTS.filter(

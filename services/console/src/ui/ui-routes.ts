@@ -33,7 +33,10 @@ interface UiOptions extends SessionOptions {
 export interface UiDeps extends Omit<UiOptions, "loader" | "signIn"> {
   /** Undefined without `-auth.file`. */
   readonly signIn: SignInDeps | undefined;
-  /** Whether this process serves the APIs that the views need, which a query frontend does. */
+  /**
+   * Whether this process serves the APIs for the views (the main UI's tabs, as opposed to the
+   * operator pages). A query frontend does.
+   */
   readonly hasViews: boolean;
   /** Whether operator pages are served only on the admin port. */
   readonly isAdminExclusive: boolean;
@@ -180,7 +183,10 @@ function configFor(request: FastifyRequest, { limits, multitenancyEnabled }: UiO
 
 const checkedMs = new WeakMap<BundleLoader, number>();
 
-/** Throttles a clone's check for changed UI sources: it takes milliseconds, and needs no token. */
+/**
+ * Returns the UI's bundle. In a Git clone, the loader rebuilds it if its sources have changed. We
+ * throttle that check, because it takes milliseconds and anonymous requests can trigger it.
+ */
 function recentBundle(loader: BundleLoader): Promise<Bundle> {
   const nowMs = systemClock.monotonicMs();
   if (nowMs - (checkedMs.get(loader) ?? -Infinity) < SOURCE_CHECK_MS) return loader.current();

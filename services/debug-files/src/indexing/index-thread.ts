@@ -35,7 +35,10 @@ export class IndexThread implements AsyncDisposable {
   }
 }
 
-/** The indexer keeps to `memoryBytes` by itself, and indexes only the names if lines don't fit. */
+/**
+ * Predicts a task's memory. Indexing never takes more than `memoryBytes`: if the line numbers don't
+ * fit, it keeps only the function names.
+ */
 function predict({ input: { content, memoryBytes } }: PoolTask<typeof tasks>): MemoryNeed {
   return {
     kind: "indexing",

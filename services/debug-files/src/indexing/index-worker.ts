@@ -19,7 +19,10 @@ const demangle = createDemangler(readFileSync(createRequire(import.meta.url).res
 /** This signal is never aborted. The pool cancels a task by terminating its thread instead. */
 const { signal } = new AbortController();
 
-/** Returns an outcome for any file. It throws only if the bucket fails or memory runs out. */
+/**
+ * Indexes a file. An unusable file gives the outcome `failed`. The task throws only if the bucket
+ * fails or the process runs out of memory.
+ */
 export const index = workerTask(async (task: IndexTask & { bucket: BucketHandle; niceness: number }) => {
   lowerThreadPriority(task.niceness);
   const outcome = await outcomeOf(task, task.bucket);

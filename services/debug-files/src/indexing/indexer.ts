@@ -51,17 +51,25 @@ const WAITING_TENANTS_POLL_MS = 2_000;
 const BYTES_PER_MS = 100_000;
 /** After this many failures in a round, the bucket is probably down. */
 const MAX_FAILURES = 8;
-/** After this many workers have crashed on a file, its full indexing gets the longest backoff. */
+/**
+ * After this many workers have crashed on a file, we index only its function names, and wait for
+ * the longest backoff before trying it in full again.
+ */
 const MAX_CRASHES = 2;
 /** The backoff for a file that ran out of memory or time, which other work may have caused. */
 const RETRY_PAUSES = { minBackoffMs: 5 * 60_000, maxBackoffMs: 24 * 3_600_000 };
+/** The time allowed for storing an index, before a worker's claim on the file counts as stale. */
 const STORE_INDEX_MS = 60_000;
 const RELEASE_CLAIM_MS = 2_000;
 const PAUSE_AFTER_FAILURE_MS = 30_000;
 const FAILURE_PAUSES = { minBackoffMs: PAUSE_AFTER_FAILURE_MS, maxBackoffMs: 10 * 60_000 };
 const THREAD_FAILED = "indexing ran out of memory (-memory-limit), or the stored file is corrupt";
 
-/** Indexes uploaded debug files in the background, one at a time. Tenants share the time. */
+/**
+ * Indexes uploaded debug files in the background, one at a time. Tenants share the time equally. A
+ * worker (a process that runs an indexer) first claims a file in the bucket, so that no other
+ * worker indexes it too.
+ */
 export class DebugInfoIndexer implements AsyncDisposable {
   readonly #settings: IndexerSettings;
   readonly #deps: IndexerDeps;
@@ -253,8 +261,9 @@ export class DebugInfoIndexer implements AsyncDisposable {
         problem,
         elapsedMs: Math.round(clock.monotonicMs() - startMs),
       });
-      // A supplementary file (DWARF that binaries share) fails because it has no code, so we scan
-      // for the files that wait for it. The scan also schedules the retry of a provisional result.
+      // A "failed" file may be a supplementary one (DWARF that binaries share), which has no code,
+      // so we scan for the files that wait for it. The scan also schedules the `retry` of an
+      // outcome.
       if (state === "failed" || missingSupplement !== undefined || retry)
         this.#tenantsToScan.add(build.tenant);
       return true;
@@ -293,8 +302,8 @@ export class DebugInfoIndexer implements AsyncDisposable {
   }
 
   /**
-   * Tries the whole file, and then only its names if that took too long or ended the thread. The
-   * outcome is then provisional: it has a time at which the whole file is tried again.
+   * Tries the whole file, and then only its function names if that took too long or ended the
+   * thread. The outcome is then provisional: it has a time at which the whole file is tried again.
    */
   async #outcomeOf(
     build: BuildLocation,
@@ -314,6 +323,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     let failure: Pick<IndexOutcome, "problem" | "exceededBytes"> | undefined;
     if (crashCount >= MAX_CRASHES)
       failure = { problem: "workers have crashed while indexing the file", exceededBytes: memoryBytes };
+    // `MAX_CRASHES` crashes skip the full attempt, and one more skips the names too.
     for (const namesOnly of [false, true].slice(Math.max(0, crashCount - MAX_CRASHES + 1))) {
       using limit = deadline(timeoutMs, this.#deps.clock, stop);
       try {

@@ -15,11 +15,14 @@ export interface BinaryQueueDeps {
 
 /** The memory for the binaries that were seen recently. It holds about 100,000 of them. */
 const SEEN_BYTES = 24 * 2 ** 20;
+/** The memory that one time in `#seenMs` takes. */
+const TIME_BYTES = 8;
 /** If a tenant's queue is full, a binary is skipped until it appears in another profile. */
 const MAX_WAITING_PER_TENANT = 1_000;
 
 /**
- * Works through the binaries of new profiles, in the background. Tenants are served round-robin.
+ * Calls `handle` in the background for the binaries that new profiles refer to. Tenants are served
+ * round-robin. Once queued, a binary is ignored for a while, which we call its cooldown.
  */
 export abstract class BinaryQueue implements AsyncDisposable {
   protected readonly deps: BinaryQueueDeps;
@@ -43,7 +46,7 @@ export abstract class BinaryQueue implements AsyncDisposable {
     for (const buildId of buildIds.flatMap((text) => normalizeBuildId(text) ?? [])) {
       if ((this.#seenMs.get(`${tenant}/${buildId}`) ?? dueMs) > dueMs) continue;
       if (this.#tasks.signal.aborted || !this.#waiting.fits(tenant, 1)) return;
-      this.#seenMs.set(`${tenant}/${buildId}`, nowMs, 8);
+      this.#seenMs.set(`${tenant}/${buildId}`, nowMs, TIME_BYTES);
       this.#waiting.add(tenant, 1);
       this.#queue.add({ fairnessKey: tenant, buildId });
       if (this.#freeTaskCount === 0) continue;
@@ -67,7 +70,8 @@ export abstract class BinaryQueue implements AsyncDisposable {
 
   /** Makes the cooldown of a binary end `ms` from now. */
   protected retryAfter({ tenant, buildId }: BuildLocation, ms: number): void {
-    this.#seenMs.set(`${tenant}/${buildId}`, this.deps.clock.monotonicMs() + ms - this.cooldownMs(tenant), 8);
+    const startMs = this.deps.clock.monotonicMs() + ms - this.cooldownMs(tenant);
+    this.#seenMs.set(`${tenant}/${buildId}`, startMs, TIME_BYTES);
   }
 
   async #handleWaiting(stop: AbortSignal): Promise<void> {

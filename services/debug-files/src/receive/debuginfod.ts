@@ -7,13 +7,16 @@ import { BinaryQueue, type BinaryQueueDeps } from "./binary-queue.ts";
 import { debuginfodUrlsOf, type DebugInfoSettings } from "./config.ts";
 import { uploadTimeoutMs } from "./uploads.ts";
 
-/** How long we remember that a file is stored or missing, and how soon we look again otherwise. */
+/** How long we wait before we check the same binary again. */
 const RECHECK_MS = 3_600_000;
+/** The shorter wait after an inconclusive check, such as when a server was down. */
 const RETRY_MS = 30_000;
+/** The pause after each binary, which limits the rate of requests. */
 const PAUSE_MS = 250;
 /**
  * The store remembers the `otelFileId` of a file that it declined for naming no more functions or
  * lines than the stored file. Setting that ID keeps us from downloading such a file every hour.
+ * Type 2 is `TYPE_EXECUTABLE_NO_TEXT`: a binary that is reduced to its debug information.
  */
 const FILE = { name: "from debuginfod", goBuildId: "", otelFileId: "debuginfod", type: 2 } as const;
 

@@ -108,9 +108,11 @@ async function handleOffer(
   );
   if (claim === "granted") limits.charge(tenant, REQUEST_COST_BYTES);
   if (claim !== "exists") return claim;
+  // The offer shows that the binary still runs, so keep its stored file from expiring.
   inUse.enqueue(tenant, [build.buildId]);
-  // Skip this lookup for agents, which set `otelFileId`. They offer a file from every instance, and
-  // nobody reads the reason in our response.
+  // Tell the client if the stored file gave us no line numbers: its index has only "names", or has
+  // "failed". Skip this lookup for agents, which set `otelFileId`. They offer a file from every
+  // instance, and nobody reads the reason in our response.
   const state = file.otelFileId === "" ? (await store.state(build, context.signal)).state : undefined;
   return state === "names" || state === "failed" ? "exists_without_lines" : claim;
 }

@@ -13,6 +13,7 @@ interface UploadRoute {
 /** How long the connection stays open after a timeout, so that the client gets the explanation. */
 const RESPONSE_MARGIN_MS = 10_000;
 
+/** The `outcome` label of the upload metric, by error code. */
 const OUTCOMES: ReadonlyMap<Code, string> = new Map([
   [Code.InvalidArgument, "invalid"],
   [Code.Unauthenticated, "invalid"],

@@ -9,9 +9,9 @@ import { burstBytes, RateLimiter } from "./rate-limiter.ts";
 
 const MIB = 2 ** 20;
 /**
- * The factor by which a push may grow during preparation at no extra cost to the tenant. If the
- * prepared data exceeds `FREE_GROWTH * push size + 1 MiB`, the excess counts against the tenant's
- * rate limit.
+ * The factor by which a push may grow during preparation (re-encoding for segment writers) at no
+ * extra cost to the tenant. If the prepared data exceeds `FREE_GROWTH * push size + 1 MiB`, the
+ * excess counts against the tenant's rate limit.
  */
 const FREE_GROWTH = 10;
 

@@ -1,9 +1,9 @@
 /**
  * The metastore keeps the names of services and profile types in memory, and cannot reject them: by
- * the time it sees a segment, other tenants' profiles are in it too. So distributors enforce the
- * quota. Only the metastore knows what all distributors have added, also before a restart, so we
- * ask it about names that are new to us. To the bytes that it reports, we add what we have admitted
- * since.
+ * the time it sees a segment, other tenants' profiles are in it too. So distributors enforce each
+ * tenant's quota for that memory. Only the metastore knows what other distributors have added, and
+ * what this one added before a restart, so we ask it about names that are new to us. To the bytes
+ * that it reports, we add what we have admitted since.
  *
  * A service is called "overgrown" if the tenant is far beyond its quota, and the service keeps
  * combining its profile types in new ways. The names of such a service count as new.
@@ -39,6 +39,7 @@ interface Usage {
   freshUntilMs: number;
 }
 
+/** The memory for the caches of names and of tenants, and that of one `Usage`. */
 const NAMES_BYTES = 64 * 2 ** 20;
 const TENANTS_BYTES = 16 * 2 ** 20;
 const USAGE_BYTES = 100;
@@ -46,6 +47,7 @@ const USAGE_BYTES = 100;
 const REMEMBERED_MS = 60 * 60_000;
 /** After this time, what we have admitted is part of the bytes that the metastore reports. */
 const IN_FLIGHT_MS = 60_000;
+/** How often we refresh a tenant's usage while it pushes only known names. */
 const FRESH_MS = 10_000;
 /** Pushes must succeed without a metastore, so lookups time out fast, and pause after a failure. */
 const TIMEOUT_MS = 1_000;
@@ -71,7 +73,7 @@ export class IndexQuota {
   }
 
   /**
-   * Prepares {@link admit} by lookup the metastore, if that is necessary. It never rejects.
+   * Asks the metastore for what {@link admit} needs to know, if necessary. It never rejects.
    *
    * @returns undefined if there is nothing to wait for, which is the usual case.
    */

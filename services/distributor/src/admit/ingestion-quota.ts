@@ -16,7 +16,7 @@ const MAX_PERIODS = 10_000;
  * Enforces the ingestion quotas of tenants and their usage groups (configured sets of
  * series). An external system measures usage, and sets a flag in the tenant's limits when a quota
  * has been reached. From then until the quota resets, we admit only a fixed number of pushes per
- * sampling period and reject the rest.
+ * sampling period (`IngestionLimit.sampling`, unrelated to a profiler's) and reject the rest.
  */
 export class IngestionQuota {
   readonly #clock: Clock;

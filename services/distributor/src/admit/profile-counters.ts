@@ -39,8 +39,8 @@ type DefectCounts = Partial<Pick<PrepareCounts, (typeof DEFECTS)[number][1]>>;
 /**
  * Records metrics about received and discarded profiles. If a metric label takes its values from
  * clients, we cap the number of distinct values. Bytes are also counted by usage group (a
- * configured set of a tenant's series), whose sampling may drop a profile, or "strip" it to its
- * totals.
+ * configured set of a tenant's series), which may keep only some of its profiles ("sampling").
+ * The other profiles are dropped, or "stripped" to their totals.
  */
 export class ProfileCounters {
   readonly #metrics: DistributorMetrics;

@@ -42,7 +42,8 @@ export class RateLimiter {
    */
   check(tenant: string, sizeBytes: number, rate: Rate): void {
     if (rate.ingestionRateMb === 0) return;
-    // The size is an estimate, and a recording may exceed the burst, so a full bucket is enough.
+    // The size is an estimate, and a recording (an uploaded file such as JFR) may be larger than
+    // the bucket, so we never require more than a full bucket.
     const requiredBytes = Math.min(sizeBytes, burstBytes(rate));
     const tokens = this.#bucketOf(tenant, rate).balance();
     if (tokens < requiredBytes)

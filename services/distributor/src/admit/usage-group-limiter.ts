@@ -7,7 +7,8 @@ import type { IngestionQuota } from "./ingestion-quota.ts";
 
 /**
  * Enforces the quota of each usage group (a configured set of a tenant's series), and supplies the
- * rules for quotas and sampling that worker threads apply to a push.
+ * rules for quotas and sampling (keeping only a fraction of a group's profiles) that worker threads
+ * apply to a push.
  */
 export class UsageGroupLimiter {
   readonly #quota: IngestionQuota;
@@ -78,6 +79,7 @@ export class UsageGroupLimiter {
       if (ingestionLimit && group !== undefined)
         rejected.set(index, this.#quota.groupError(ingestionLimit, group));
     }
+    // A profile can have several decisions, and counts as rejected only if all of them reject.
     for (const { index, decision } of evaluated) if (decision.action !== "reject") rejected.delete(index);
     return rejected;
   }

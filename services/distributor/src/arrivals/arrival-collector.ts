@@ -17,6 +17,7 @@ export interface KnownDistributors {
   readonly problem?: string | undefined;
 }
 
+/** With `hidesAddresses`, the response omits the addresses of distributors that did not respond. */
 export type ArrivalsQuery = ListArrivalsRequest & { readonly hidesAddresses?: boolean };
 
 export interface ArrivalCollectorDeps {

@@ -30,6 +30,7 @@ interface Entry {
   readonly sizeBytes: number;
 }
 
+/** A service's latest arrival. `acceptedTimeMs` is the time of its latest accepted one, or 0. */
 interface LastArrival extends TimeRange {
   readonly timeMs: number;
   readonly reason: string;
@@ -41,6 +42,7 @@ const SPARE_PROBLEMS = 25;
 /** One request may add this many arrivals per reason to the log. Others are only counted. */
 const MAX_LISTED_PER_REQUEST = 50;
 const EMPTY_LOG_BYTES = 1500;
+/** The estimated memory of an entry in `#services`, without its name. */
 const SERVICE_BYTES = 200;
 
 /**

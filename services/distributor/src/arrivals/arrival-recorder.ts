@@ -27,7 +27,10 @@ const OUTCOME_LABELS = new Map<ArrivalOutcome, string>([
 
 const reports = new WeakMap<IncomingMessage, ArrivalReport>();
 
-/** Returns the report that a request's handler fills in, or a throwaway one if unobserved. */
+/**
+ * Returns the report in which a request's handler notes what became of its profiles. If no
+ * `ArrivalRecorder` observes the request, the report is a throwaway object.
+ */
 export function reportOf(request: IncomingMessage | undefined): ArrivalReport {
   return (request && reports.get(request)) ?? {};
 }

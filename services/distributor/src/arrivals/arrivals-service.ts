@@ -85,6 +85,7 @@ interface Feed {
 const UPDATE_INTERVAL_MS = 2000;
 /** Clients have to reconnect after this time, so that a proxy can authenticate them again. */
 const MAX_STREAM_MS = 5 * 60_000;
+/** How long a tenant's streams share the result of one poll of the distributors. */
 const POLL_REUSE_MS = 1000;
 const MAX_STREAMS = 256;
 const MAX_STREAMS_PER_TENANT = 32;

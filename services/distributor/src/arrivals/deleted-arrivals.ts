@@ -14,13 +14,13 @@ export interface TimeRange {
  * request to delete profiles also applies to the arrival.
  */
 export interface DeletionFields extends TimeRange {
-  /** The stored labels that the arrival lacks, such as sample labels. */
+  /** The labels that the stored series have but the arrival doesn't list, such as sample labels. */
   readonly labelNames: readonly string[];
 }
 
 const MAX_LABEL_NAMES = 32;
 
-/** Profiles that were never decoded count as taken when they arrived. */
+/** Returns the times of a group's profiles. If they were never decoded, we use the arrival time. */
 export function timeRangeOf({ minTimeMs, maxTimeMs }: ProfileGroup, nowMs: number): TimeRange {
   return minTimeMs <= maxTimeMs ? { startMs: minTimeMs, endMs: maxTimeMs } : { startMs: nowMs, endMs: nowMs };
 }
@@ -32,6 +32,7 @@ export function deletionFieldsOf(group: ProfileGroup, { labels, timeMs }: Arriva
   return { ...timeRangeOf(group, Number(timeMs)), labelNames: labelNames.map((name) => clip(name)) };
 }
 
+/** Estimates the memory of the fields, including a fixed overhead. */
 export function deletionFieldsBytes({ labelNames }: DeletionFields): number {
   return labelNames.reduce((sum, name) => sum + stringBytes(name), 100);
 }
@@ -47,6 +48,7 @@ export function isDeletedArrival(
   }: Pick<Arrival, "timeMs" | "serviceName" | "labels" | "profileTypes">,
   { labelNames, ...timeRange }: DeletionFields,
 ): boolean {
+  // Returns undefined if we don't know the label's values.
   const valuesOf = (name: string): readonly string[] | undefined => {
     if (name === "__profile_type__" && profileTypes.length > 0) return profileTypes;
     if (name.startsWith("__") || labelNames.includes(name)) return undefined;

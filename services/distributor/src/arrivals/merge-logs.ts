@@ -44,7 +44,10 @@ export function selectArrivals(
   return matching.filter((arrival) => kept.has(arrival)).slice(0, limit || Infinity);
 }
 
-/** Returns the arrivals that occurred or were repeated after `cursor`, newest first. */
+/**
+ * Returns the arrivals that occurred or were repeated after `cursor`, newest first. Repeats of a
+ * problem share an ID, and are combined into one arrival.
+ */
 function unseenArrivals(logs: readonly ReadLogResponse[], cursor: Cursor): Arrival[] {
   const all = logs
     .flatMap(({ logId, entries }) =>

@@ -2,13 +2,17 @@ import type { Rejection, RejectionReason } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 
+/** In this file, sampling means that a tenant keeps only a fraction of its profiles. */
 export const STRIPPED_WARNING = "sampling kept only the totals, without stacks (distributor_sampling)";
 
 /** The part of a profile that belongs to one service. */
 export interface ReportedBatch {
   readonly serviceName: string;
   readonly profileTypes: readonly string[];
-  /** The remaining fields tell whether a deletion covers the batch. */
+  /**
+   * When a user deletes profiles by selector and time range, we also remove our records of their
+   * pushes. The label names and times tell whether this batch may be affected.
+   */
   readonly labelNames?: readonly string[];
   readonly minTimeMs?: number;
   readonly maxTimeMs?: number;

@@ -113,8 +113,8 @@ export class BatchSender implements AsyncDisposable {
   }
 
   /**
-   * Pushes queue up behind object storage that hangs, and some time out before a writer can say
-   * why. They get the error that the pushes before them got.
+   * When object storage hangs, pushes queue up, and some time out before a segment writer can
+   * report the cause. We replace their timeout error with the storage error of a recent push.
    */
   #explainTimeouts(outcomes: StoreOutcome[]): StoreOutcome[] {
     const atMs = this.#deps.clock.monotonicMs();

@@ -96,6 +96,7 @@ function policyOf(limits: TenantLimits, rule: PlacementRule | undefined): Placem
     limits.placementDefaultDatasetShards,
     limits.placementMinDatasetShards,
   );
+  // In a skewed service, a few busy series would overload a shard, so each series is spread out.
   const dynamic = rule?.isSkewed ? "round-robin" : "fingerprint";
   return {
     tenantShards: tenantShardsOf(limits),

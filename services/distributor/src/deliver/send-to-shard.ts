@@ -136,7 +136,8 @@ function outcomesOf(count: number, failures: PushResponse["failures"]): StoreOut
 function writerFailure(cause: unknown): DomainError {
   if (cause instanceof DomainError && cause.code === Code.ResourceExhausted) return cause;
   if (isStorageFailure(cause)) return cause;
-  // A writer logs its own errors, but only we know why it was unreachable, so we state that.
+  // A writer logs its own errors, but only the distributor sees why one was unreachable, so the
+  // message includes that cause.
   const isOutage = cause instanceof UnavailableError || cause instanceof DeadlineExceededError;
   const why = isOutage ? `: ${problemOf(rejectionOf(cause))}` : "";
   return unavailable(`no segment writer could store the profiles${why}`, { cause });

@@ -22,6 +22,7 @@ export type StoreOutcome = Error | undefined;
  * needed to enforce limits and update metrics.
  */
 export interface PreparedBatch extends Batch {
+  /** The number of rows. A row is one profile of one series. */
   readonly rowCount: number;
   /** The distinct label names across all series in the batch. */
   readonly labelNames: readonly string[];

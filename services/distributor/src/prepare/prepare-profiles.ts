@@ -14,7 +14,10 @@ import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
 export interface PrepareTask {
   readonly inputs: readonly PrepareInput[];
   readonly relabel: RelabelConfig;
-  /** The tenant's quota and sampling rules, if it has usage groups (configured sets of series). */
+  /**
+   * The tenant's quotas and sampling rules (which fraction of profiles to keep), if it has usage
+   * groups (configured sets of series).
+   */
   readonly metering?: MeteringTask | undefined;
 }
 

@@ -20,7 +20,10 @@ export interface DeliveryDeps {
   readonly aggregator: Aggregator;
   /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
   readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
-  /** Asks how much of the metastore's index a tenant uses. Without it, only our pushes count. */
+  /**
+   * Asks how much of the metastore's index a tenant uses. Without it, `IndexQuota` counts only the
+   * pushes that this distributor has seen.
+   */
   readonly fetchIndexUsage?: FetchIndexUsage | undefined;
   readonly clock: Clock;
 }

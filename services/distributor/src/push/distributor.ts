@@ -45,7 +45,10 @@ import type { ExportOutcome, PushOutcomes, RecordingOutcome } from "./push-outco
 
 export interface DistributorDeps extends DeliveryDeps {
   readonly preparer: Preparer;
-  /** How long a push can wait and still make the next flush. Only an in-process writer knows. */
+  /**
+   * How long a push can wait and still be in the segment writer's next flush to the bucket. It is
+   * known only if the writer runs in this process.
+   */
   readonly untilFlushMs?: (() => number) | undefined;
   readonly limits: LimitsSource;
   readonly random: Random;
@@ -177,7 +180,10 @@ export class Distributor {
     }
   }
 
-  /** Charges and checks a prepared push. If it fails, responds to it and returns nothing. */
+  /**
+   * Counts a prepared push against its tenant's limits, and selects the profiles to store. If the
+   * push fails, this responds to it and returns an empty list.
+   */
   #admit(
     push: WaitingPush,
     result: PromiseSettledResult<Prepared[]>,

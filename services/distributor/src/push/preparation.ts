@@ -79,7 +79,8 @@ export class Preparation {
     using stop = childController(signal);
     const prepareTask = async (task: readonly PrepareInput[]): Promise<Prepared[]> => {
       const inputs = task.map(truncateOversized);
-      // Each task needs its own random seed, or all would make the same sampling decisions.
+      // Each task needs its own random seed. Otherwise, when the tenant keeps only a fraction of
+      // its profiles, all tasks would keep and drop the same positions.
       const metering = this.#deps.metering.taskOf(push);
       const startMs = clock.monotonicMs();
       const outcomes = await preparer.prepareProfiles({ inputs, relabel, metering }, stop.signal);

@@ -20,7 +20,7 @@ import type { EncodedRecording } from "../prepare/recording/prepare-recording.ts
  */
 const CHUNK_BYTES = 8 << 20;
 
-/** A profile that has come back from a worker thread. */
+/** A profile that a worker thread has prepared: validated and encoded for storage, or rejected. */
 export interface Prepared {
   readonly profile: Pick<PushedProfile, "labels" | "id">;
   readonly outcome: EncodedOutcome;

@@ -2,8 +2,10 @@
  * A deadline, a round trip to a worker thread and a call to a segment writer cost more than a small
  * profile itself. So the pushes of a tenant form groups that share these costs.
  *
- * A push waits for its segment's flush anyway, and may as well spend that time in a group. We
- * release all groups when there is just enough time left to prepare them before the next flush.
+ * A push waits anyway until the segment writer flushes its buffered pushes to the bucket, and may
+ * as well spend that time in a group. We release all groups (start processing them) when there is
+ * just enough time left to prepare them before the next flush.
+ *
  * Pushes that arrive right after a release accumulate for a moment. That is also how groups form if
  * the time of the flush is unknown. A push to an idle server never waits.
  */
@@ -12,7 +14,7 @@ import type { TenantLimits } from "@hearth/limits";
 import type { Clock } from "@hearth/runtime";
 import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 
-/** The time between two releases, in addition to the time that preparing takes. */
+/** The least time between two releases is the time for preparing plus this, up to the maximum. */
 const PAUSE_MS = 20;
 const MAX_PAUSE_MS = 50;
 /** The expected time for preparing rises at once, and shrinks by this factor with each group. */

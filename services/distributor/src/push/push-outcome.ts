@@ -2,7 +2,7 @@ import { Code, DomainError, inContext, InternalError, rejectionOf, RestatedError
 import type { StoreOutcome } from "../prepare/batch.ts";
 import type { EncodedExport } from "../prepare/otlp/prepare-export.ts";
 
-/** The codes of errors that may affect only some of the profiles in a push. */
+/** Errors with these codes may affect only some profiles, so their message gets a count. */
 const COUNTED_CODES: ReadonlySet<Code> = new Set([
   Code.InvalidArgument,
   Code.ResourceExhausted,

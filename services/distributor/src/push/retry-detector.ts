@@ -5,9 +5,9 @@ import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.t
 import type { PreparedBatch } from "../prepare/batch.ts";
 
 /*
- * Storage counts profiles with the same ID once, and an ID follows from the content. That is right
- * if the profile contains something unique: an ID from the client, a clock reading in a recording
- * (an uploaded file such as JFR), or a very precise time.
+ * Storage counts profiles with the same ID once, and we derive the ID from the content, so a retry
+ * is not counted twice. That is right if the profile contains something unique: an ID from the
+ * client, a clock reading in a recording (an uploaded file such as JFR), or a very precise time.
  *
  * Other profiles are often equal without being retries, as those of idle replicas or of short PHP
  * requests are. Each request therefore mixes a salt into their IDs. The salt is random, so that it
@@ -23,9 +23,9 @@ import type { PreparedBatch } from "../prepare/batch.ts";
 
 /** Requests are remembered for at least this long. Client retries should arrive sooner. */
 const REMEMBERED_MS = 5 * 60_000;
-/** This holds up to 50,000 requests. */
+/** The memory for `RetryDetector.#uploads`, which holds up to 50,000 requests. */
 const UPLOADS_BYTES = 12 * 2 ** 20;
-/** This holds about 10,000 failed requests. */
+/** The memory for `RetryDetector.#failed`, which holds about 10,000 failed requests. */
 const FAILED_BYTES = 3 * 2 ** 20;
 /** The approximate memory of a timestamp and of an `Attempt`. */
 const VALUE_BYTES = { nanos: 24, attempt: 80 };

@@ -82,7 +82,10 @@ function bodyTooLarge({ bytes, key, setting }: BodyLimit): HttpRejection {
   });
 }
 
-/** Delays the successful responses of all routes in `scope` by the tenant's artificial delay. */
+/**
+ * Delays the successful responses of all routes in `scope` by the delay that is configured for the
+ * tenant. See {@link ArtificialDelay}.
+ */
 export function delayResponses(scope: FastifyInstance, deps: WriteRouteDeps): void {
   const startsMs = new WeakMap<FastifyRequest, number>();
   scope.addHook("onRequest", async (request) => {
@@ -123,8 +126,8 @@ export function chargeProfileMemory(
 }
 
 /**
- * Rethrows the error of a push with a reason, so that the client always receives error details.
- * Errors from general code, such as that for timeouts, threads and connections, have no reason yet.
+ * Rethrows the error of a push with a `reason` code such as `internal_error`, so that the client
+ * always receives error details. The shared code for timeouts, threads and connections sets none.
  */
 export function throwWithReason(error: unknown): never {
   if (error instanceof DomainError) throw withRejection(error);

@@ -42,7 +42,7 @@ export interface ShardState {
   readonly largestPushBytes: number;
   /** When the previous segment was closed, or undefined if there was no previous segment. */
   readonly lastClosedAtMs: number | undefined;
-  /** When the writer's budget allows an early flush. */
+  /** When the writer's budget allows an early flush: one before the segment duration has passed. */
   readonly earlyFlushAtMs: number;
   /** Whether a closed segment is still being built. */
   readonly isBuilding: boolean;
@@ -84,7 +84,10 @@ export function planFlush(shard: ShardState, nowMs: number, settings: FlushSetti
   return { type: "flush", reason: nowMs < regularMs ? "early" : "duration" };
 }
 
-/** Returns the time before which the shard flushes only for the sake of a full or large segment. */
+/**
+ * Returns the earliest time of the shard's next flush, unless its segment is full or has a large
+ * push.
+ */
 export function nextFlushMs(shard: ShardState, settings: FlushSettings): number {
   return Math.min(regularFlushMs(shard, settings), shard.earlyFlushAtMs);
 }

@@ -1,7 +1,10 @@
 import { OpenSegment, type ClosedSegment } from "../segment/open-segment.ts";
 import type { ShardState } from "./plan-flush.ts";
 
-/** A shard's open segment, and enough about its earlier segments to decide when to flush. */
+/**
+ * A shard's open segment (the one that collects new pushes), and enough about its earlier segments
+ * to decide when to flush.
+ */
 export class Shard {
   readonly id: number;
   #open: OpenSegment | undefined;

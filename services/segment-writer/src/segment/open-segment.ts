@@ -1,7 +1,7 @@
 /**
- * An open segment buffers the pushes for one shard. It groups their batches by dataset and keeps
- * track of the callers that are waiting for a response. Batches stay encoded until a worker thread
- * builds the segment.
+ * An open segment buffers the pushes for one shard, until they are written to the bucket as one
+ * object. It groups their batches by dataset (one per tenant and service) and keeps track of the
+ * callers that wait for a response. Batches stay encoded until a worker thread builds the segment.
  */
 import type { SegmentDataset } from "@hearth/block";
 import { Code } from "@hearth/errors";

@@ -7,9 +7,13 @@ import type * as tasks from "./build-worker.ts";
 /** Building a segment takes a copy of its batches, and then a compressed one. */
 const MEMORY_PER_BYTE = 2;
 
-/** Builds segments from batches. */
+/** Builds segments (the objects that a writer stores) from batches of one service's profiles. */
 export interface SegmentBuilder {
-  /** Consumes the batches, unless the build fails and the segment has several tenants. */
+  /**
+   * Takes over the memory of the batches, so the caller cannot use them afterwards. If the build
+   * fails and the segment has several tenants, they stay valid, so that the caller can try again
+   * without the largest tenant.
+   */
   build(input: SegmentInput, signal: AbortSignal): Promise<BuiltSegment>;
 }
 

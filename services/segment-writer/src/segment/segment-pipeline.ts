@@ -1,7 +1,8 @@
 /**
- * The pipeline that builds, uploads and registers closed segments. Once `store` resolves, the
- * segment is in object storage and has been either registered or recorded in a dead letter, an
- * object from which the metastore registers it later.
+ * The pipeline that builds, uploads and registers closed segments (a shard's buffered pushes, which
+ * become one block). Once `store` resolves, the segment is in object storage and has been either
+ * registered with the metastore or recorded in a dead letter, an object from which the metastore
+ * registers it later.
  */
 import { type BuiltSegment, SEGMENT } from "@hearth/block";
 import { blockObjectKey, deadLetterKey, type BlockLocation } from "@hearth/object-store";
@@ -50,8 +51,8 @@ export class SegmentPipeline {
   }
 
   /**
-   * Assigns the segment a block ID and encodes it. Failures in individual datasets are reported in
-   * the result.
+   * Assigns the segment a block ID and encodes it. Failures in individual datasets (one service's
+   * profiles) are reported in the result.
    *
    * @throws {DomainError} if the whole build fails.
    */

@@ -30,10 +30,13 @@ export interface SegmentUploaderDeps {
   readonly metrics: SegmentWriterMetrics;
 }
 
-/** Stores an object, and reports each failed attempt. */
+/** Stores an object, retrying after transient failures. */
 type Put = (key: string, bytes: Uint8Array, signal: AbortSignal) => Promise<void>;
 
-/** Uploads objects with a timeout and retries. A slow segment upload is hedged with a second. */
+/**
+ * Uploads objects with a timeout and retries. A slow segment upload is hedged: a second attempt
+ * runs alongside the first.
+ */
 export class SegmentUploader {
   readonly #settings: SegmentWriterSettings;
   readonly #deps: SegmentUploaderDeps;

@@ -79,7 +79,8 @@ export async function discoverScrapers(
   const hasOwn = runsComponent(context, "scraper");
   if (!hasOwn && addresses.scraper === "") return undefined;
   const pool = addresses.scraper === "" ? undefined : await context.openPool(addresses.scraper);
-  // Connect lazily: the scraper starts after the console, and transports miss later services.
+  // Connect lazily: the scraper starts after the console, and an in-process transport reaches only
+  // the services that were registered before it was created.
   let own: Member | undefined;
   return () => [
     ...(hasOwn ? [(own ??= { address: "in process", transport: context.inProcess() })] : []),

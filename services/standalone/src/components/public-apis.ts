@@ -1,6 +1,7 @@
 /**
- * Connects small services (those that work as a client would, such as the ruler) with the public
- * APIs, through an internal RPC service called the gateway. See docs/internals/small-services.md.
+ * Connects small services (those that use Hearth as a client would, such as the ruler, which
+ * evaluates recording rules) with the public APIs, through an internal RPC service called the
+ * gateway. See docs/internals/small-services.md.
  */
 import type { DescService } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
@@ -32,9 +33,7 @@ const PROVIDERS = {
   },
 } as const;
 
-/**
- * Offers those of the APIs that `components` serve to small services, here and in other processes.
- */
+/** Adds the gateway, through which small services in any process call the APIs of `components`. */
 export function addGateway(context: ProcessContext, components: readonly Component[]): void {
   const offered = new Set(Object.values(PROVIDERS).flatMap<DescService>(({ services }) => services));
   const services = components

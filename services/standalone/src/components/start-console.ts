@@ -23,7 +23,7 @@ import {
 } from "./discovery.ts";
 import type { Component } from "./component.ts";
 
-/** Starts the status APIs and operator pages that run next to the query frontend. */
+/** Starts the console: the status APIs and operator pages that run next to the query frontend. */
 export async function startConsole(
   context: ProcessContext,
   deps: Pick<ConsoleDeps, "limits" | "corruptBlocks">,

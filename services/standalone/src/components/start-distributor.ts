@@ -69,6 +69,7 @@ export async function startDistributor(
   };
 }
 
+/** Keeps polling the metastore's leader for the placement rules, by which `router` picks shards. */
 async function followRules(
   context: ProcessContext,
   router: PlacementRouter,

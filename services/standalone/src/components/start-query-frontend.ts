@@ -20,7 +20,10 @@ const QUERY_BACKEND = {
   flag: "-query-backend.address",
 };
 
-/** Starts the query frontend and the services that run with it. */
+/**
+ * Starts the query frontend and the services that run with it: findings (checks for regressions),
+ * the tenant API, and the console (status APIs and operator pages).
+ */
 export async function startQueryFrontend(
   context: ProcessContext,
   limits: LimitsSource,

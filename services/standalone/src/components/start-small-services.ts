@@ -16,6 +16,7 @@ import type { ProcessContext } from "../process-context.ts";
 import type { Component } from "./component.ts";
 import { connectPublicApis, connectSmallService } from "./public-apis.ts";
 
+/** Starts the Model Context Protocol server, through which coding assistants query profiles. */
 export async function startMcp(context: ProcessContext): Promise<Component> {
   const { alerts, process, server } = context.settings;
   const { deps } = await connectSmallService(context, { name: "mcp", calls: ["query-frontend"] });
@@ -23,6 +24,7 @@ export async function startMcp(context: ProcessContext): Promise<Component> {
   return { routes: [mcpRoutes(settings, { ...deps, version: thisBuild.version })] };
 }
 
+/** Starts the monitor, which checks for regressions in the background and sends alerts. */
 export async function startMonitor(context: ProcessContext): Promise<Component> {
   const { queryFrontend, findings, alerts } = context.settings;
   const client = context.resources.use(

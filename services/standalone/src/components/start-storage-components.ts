@@ -114,6 +114,7 @@ export async function startQueryBackend(context: ProcessContext): Promise<QueryB
     logger: context.logger.child("query-backend"),
   });
   context.resources.use(backend);
+  // A query frontend in this process starts the thread itself, if warming up is enabled.
   if (!context.runs("query-frontend")) await backend.startThread();
   context.services.push(...backend.services);
   return backend;

@@ -43,12 +43,15 @@ const MEMORY_PER_THREAD_BYTES = 160 * MIB;
 const MIN_DATA_BYTES = 64 * MIB;
 /** Memory is divided by weight among the `BUFFERS` and the work: tasks and the query cache. */
 const WORK_WEIGHT = 6;
-/** The query cache may fill this fraction of the work's memory, as long as no task needs it. */
+/**
+ * The query cache may fill this fraction of the work's memory, as long as no task needs it. The
+ * fraction is lower if the process also runs a compaction worker.
+ */
 const CACHE_FRACTION = { alone: 3 / 4, besideCompaction: 0.55 };
 /** Every process has connections, so they get a fixed fraction before the other buffers do. */
 const CONNECTIONS_FRACTION = 1 / 6;
 
-/** The fractions of the limit that the memory pool keeps for some work classes. */
+/** The fractions of the limit that the memory pool guarantees to some classes of tasks. */
 const WORK_CLASS_SHARES: readonly { workClass: WorkClass; service: Target; fraction: number }[] = [
   { workClass: "ingest", service: "distributor", fraction: 1 / 32 },
   { workClass: "small queries", service: "query-backend", fraction: 1 / 32 },
@@ -91,7 +94,10 @@ const BUFFERS: readonly BufferShare[] = [
   { flag: "query-frontend.max-partial-results-size", services: ["query-frontend"], weight: 2 },
 ];
 
-/** Limits on a single request, response or file, which must fit several times into the rest. */
+/**
+ * Limits on a single request, response or file. Each is capped at `fraction` of the memory for
+ * data, which is what the code and the threads leave. `unitBytes` is the unit of the setting.
+ */
 const SIZE_LIMITS: readonly { flag: string; service: Target; fraction: number; unitBytes: number }[] = [
   { flag: "distributor.ingestion-body-limit-mb", service: "distributor", fraction: 1 / 4, unitBytes: MIB },
   { flag: "validation.max-recording-size-bytes", service: "distributor", fraction: 1 / 4, unitBytes: 1 },

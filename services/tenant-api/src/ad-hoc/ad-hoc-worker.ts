@@ -22,8 +22,8 @@ export interface ResponseTask extends DrawTask {
 }
 
 /**
- * Draws the files and encodes the response. Encoding a large flame graph on the main thread would
- * block other requests.
+ * Builds the flame graph of one uploaded file, or the diff of two, and encodes the response.
+ * Encoding a large flame graph on the main thread would block other requests.
  */
 export const draw = workerTask((task: ResponseTask) => {
   reportProgress(EXPANSION * (task.left.bytes.length + (task.right?.bytes.length ?? 0)));

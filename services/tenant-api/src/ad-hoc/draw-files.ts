@@ -64,7 +64,8 @@ function draw(
   }
   const graph = fromBinary(FlameGraphSchema, drawFlameGraph(trees, maxNodes, "binary", limit).bytes);
   const single = singleFlamebearer(type, graph, { timeline: null, groups: null });
-  // Match Pyroscope, which returns slightly different metadata for collapsed stacks.
+  // The unit is empty for plain sample counts, as in collapsed stacks. Match Pyroscope, which
+  // returns slightly different metadata for those.
   return left.unit === ""
     ? { ...single, metadata: { ...single.metadata, spyName: "unknown" }, groups: {} }
     : single;

@@ -29,6 +29,7 @@ export interface NamedFile {
 
 /** The samples of one type in a file. Collapsed stacks have an empty unit. */
 export interface FileProfile {
+  /** The kind of profile, such as `mutex`, or an empty string if the file does not state it. */
   readonly kind: string;
   readonly unit: string;
   readonly parts: Measurement[];
@@ -78,6 +79,7 @@ function profilesOf(file: NamedFile): Map<string, FileProfile> {
   return groupByType(withinLimit(parts), file, isCounted);
 }
 
+/** @param isCounted - whether to list counts under the name of the file, without a unit. */
 function groupByType(
   parts: Iterable<ProfilePart>,
   file: NamedFile,

@@ -6,6 +6,10 @@ import * as z from "zod";
 
 /** The limit is low, because parsed JSON takes many times the memory of its text. */
 const MAX_JSON_BYTES = 8 * 2 ** 20;
+/**
+ * Each level (row) of the graph is a flat list with four numbers per bar: the gap after the
+ * previous bar, the total, the self value, and the index of the name.
+ */
 const VALUES_PER_BAR = 4;
 
 // `z.array` would create an error object for each of possibly millions of invalid elements.
@@ -41,6 +45,7 @@ export function readFlamebearer(bytes: Uint8Array): { name: string; unit: string
   const tree = new TreeBuilder();
   const names = flamebearer.names.map((name) => tree.name(name));
   let parents = [{ node: 0, end: Infinity }];
+  // Level 0 holds only the root.
   for (const level of flamebearer.levels.slice(1)) {
     const bars = [];
     for (let at = 0, parent = 0, end = 0; at < level.length; at += VALUES_PER_BAR) {

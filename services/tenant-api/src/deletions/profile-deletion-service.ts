@@ -151,6 +151,7 @@ async function requestDeletion(
   );
   return {
     ...(deletion && { deletion: deletionOf(deletion) }),
+    // `reach` tells how much stored data the deletion covers.
     ...(reach && {
       reach: {
         wholeBlocks: reach.wholeBlocks,

@@ -66,7 +66,10 @@ function randomId(random: Random): string {
   ).join("");
 }
 
-/** Pyroscope rejects dots in these names, and a client that hasn't opted in may rely on that. */
+/**
+ * Pyroscope rejects dots in label names, and a client that has not sent `allow-utf8-labelnames` may
+ * rely on that.
+ */
 function rejectDots({ groupBy, externalLabels }: RecordingRule): void {
   const name = [...groupBy, ...externalLabels.map((label) => label.name)].find((each) => each.includes("."));
   if (name === undefined) return;

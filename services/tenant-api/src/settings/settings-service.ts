@@ -4,6 +4,7 @@ import type { SettingsService } from "@hearth/proto/settings/v1";
 import { singleTenant } from "@hearth/rpc";
 import type { TenantSetting, TenantSettings } from "@hearth/tenant-store";
 
+/** Implements the API through which clients store a tenant's settings as names and values. */
 export function settingsService(store: TenantSettings): ServiceImpl<typeof SettingsService> {
   return {
     async get(_, context) {

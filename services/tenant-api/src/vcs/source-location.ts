@@ -5,10 +5,14 @@ import { candidatePaths, type ProfiledFile } from "@hearth/reports/text/source-p
 const MAX_PATH_LENGTH = 1024;
 const REPOSITORY =
   /^(?:(?:https?|ssh|git):\/\/)?(?:git@|www\.)?github\.com[:/]([\w-]+\/[\w.-]+?)(?:\.git)?\/?$/i;
+/**
+ * Matches a file of Go's standard library. Captures the Go version, if any, and the path in `src`.
+ */
 const GO_ROOT =
   /^(?:\$GOROOT|\/usr\/(?:local|lib)\/go|.*\/(?:go[-/]?|toolchain@v0\.0\.1-go)(1\.\d+(?:\.\d+)?)(?!\d)[^/]*(?:\/(?:x64|arm64|libexec))?)\/src\/(.+)$/s;
 const GO_MODULE_CACHE = "/pkg/mod/";
 const GO_MODULE = /^([^@]+)@(v\d[^/]*)\/(.+)$/s;
+/** Prefixes of Go module paths, and what replaces each one to give GitHub's `owner/name`. */
 const GO_HOSTS = Object.entries({
   "github.com/": "",
   "golang.org/x/": "golang/",
@@ -80,6 +84,7 @@ function goModule(path: string): SourceLocation[] | undefined {
   const [owner, name, ...folders] = hosted.split("/");
   // A major version such as `/v2` may or may not be a folder, and is never part of the tag.
   const base = /^v\d+$/.test(folders.at(-1) ?? "") ? folders.slice(0, -1) : folders;
+  // A pseudo-version, such as `v0.0.0-20240102150405-abcdef123456`, ends with a commit hash.
   const commit = /\d{14}-([\da-f]{12})/.exec(version)?.[1];
   const ref = commit ?? [...base, version.replace("+incompatible", "")].join("/");
   return [...new Set([folders, base])].map((root) => ({

@@ -28,6 +28,9 @@ export interface VcsDeps extends GitHubDeps {
   readonly random: Random;
 }
 
+/**
+ * Implements the API through which Grafana signs in to GitHub and reads source files and commits.
+ */
 export function vcsService(settings: VcsSettings, deps: VcsDeps): ServiceImpl<typeof VCSService> {
   const github = new GitHubClient(deps);
   const keyOf = ({ values }: HandlerContext) => sessionKey(settings.clientSecret, values.get(tenantsKey));

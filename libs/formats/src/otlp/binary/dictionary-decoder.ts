@@ -4,7 +4,10 @@ import type { OtlpAttribute, OtlpAttributeValue } from "../export/otlp-export.ts
 
 const NO_BYTES = new Uint8Array(0);
 
-/** Decodes the `ProfilesDictionary` message that ends at `end` into `tables`. */
+/**
+ * Decodes the `ProfilesDictionary` message that ends at `end` into `tables`. The field numbers in
+ * this file are those of OpenTelemetry's `profiles.proto` and `common.proto`.
+ */
 export function readDictionary(reader: WireReader, end: number, tables: DictionaryBuilder): void {
   while (reader.position < end) {
     const tag = reader.uint32();
@@ -250,6 +253,7 @@ function readScalar(reader: WireReader, tag: number, limit: number): OtlpAttribu
     case numberTag(3):
       return String(reader.int64());
     case numberTag(8):
+      // The value is a string, given as an index into the string table.
       return reader.uint32();
     default:
       reader.skip(tag, limit);

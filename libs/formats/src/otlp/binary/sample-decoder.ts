@@ -129,6 +129,10 @@ export interface SampleTables {
   readonly linkCount: number;
 }
 
+/**
+ * What one sample says about the layout. "current" and "earlier" decide at once. "hardly current"
+ * makes us choose the earlier layout, unless a later sample decides.
+ */
 type Evidence = "current" | "earlier" | "may be current" | "hardly current";
 
 /** The fields of a sample whose wire types fit both layouts. */

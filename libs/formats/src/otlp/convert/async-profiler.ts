@@ -1,8 +1,9 @@
 /**
- * async-profiler, which also writes the Java agent's exports, names a sample type after the engine
- * that took the samples (`itimer`) rather than after what they measure. The engine depends on the
- * JVM and on the permissions of the process, so one service could end up with several profile types
- * for its CPU time, none of which Grafana knows. We translate them to the usual types.
+ * async-profiler, which also writes the OTLP exports of Pyroscope's Java agent, names a sample type
+ * after the engine that took the samples (`itimer`) rather than after what they measure. The engine
+ * depends on the JVM and on the permissions of the process, so one service could end up with
+ * several profile types for its CPU time, none of which Grafana knows. We translate them to the
+ * usual types.
  */
 import type { TypeAndUnit } from "@hearth/profile";
 

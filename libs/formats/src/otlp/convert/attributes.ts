@@ -105,7 +105,11 @@ export interface AttributePolicy {
   readonly denied: readonly string[];
 }
 
-/** Our chart's Collector copies the annotation `kubectl.kubernetes.io/default-container` here. */
+/**
+ * The attribute that names a pod's main container, which tells it from sidecars. The OpenTelemetry
+ * Collector in our Helm chart copies it from the annotation
+ * `kubectl.kubernetes.io/default-container`.
+ */
 export const MAIN_CONTAINER_KEY = "k8s.pod.default_container";
 
 export const DEFAULT_ATTRIBUTE_POLICY: AttributePolicy = { allowed: [], denied: [] };

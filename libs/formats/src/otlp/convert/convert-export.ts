@@ -55,7 +55,10 @@ export interface ConvertOptions {
    * scope. If this function is omitted, label sets are left unchanged.
    */
   readonly prepareLabels?: PrepareLabels;
-  /** Whether the relabeling in `prepareLabels` ignores the labels of samples. */
+  /**
+   * Whether `prepareLabels` applies only Hearth's built-in relabeling rules, which ignore the
+   * labels of samples.
+   */
   readonly hasOnlyBuiltInRules?: boolean | undefined;
   /**
    * Decides whether each part of a profile (its samples for one service) is kept, skipped or
@@ -102,7 +105,10 @@ class ExportConverter {
   readonly #pprofReceiver: PprofReceiverRules;
   readonly #symbols: SymbolsConverter;
   readonly #links: LinkConverter;
-  /** Only eBPF thread names have their digits masked. Other senders keep them, as in Pyroscope. */
+  /**
+   * Thread names from the eBPF profiler have their numbers masked. Other senders keep them, as
+   * in Pyroscope, and lose only a `tid=123`.
+   */
   readonly #sampleAttributes: Record<"ebpf" | "others", SampleAttributes>;
   readonly #numbering = new PayloadNumbering();
   readonly #profiles: ConvertedProfile[] = [];
@@ -193,7 +199,10 @@ class ExportConverter {
     }
   }
 
-  /** Converts one profile. It returns `undefined` if the profile has no samples to store. */
+  /**
+   * Converts one profile. It returns `"skipped"` if `evaluate` has skipped all of its parts, and
+   * `undefined` if it has no samples to store.
+   */
   #convertProfile(
     profile: OtlpProfile,
     origin: ProfileOrigin,
@@ -236,6 +245,7 @@ class ExportConverter {
     };
   }
 
+  /** Returns the bytes from which the profile's ID is derived (not OTLP's `original_payload`). */
   #payloadOf(groups: readonly GroupBuilder[], { identity }: ScopeLabels, context: string): Uint8Array {
     const hashOf = (stacktrace: number): number => this.#symbols.stacktraceHash(stacktrace);
     const payload = profilePayload({ scopeIdentity: identity, groups, links: this.#links, hashOf });

@@ -11,6 +11,7 @@ export function firstEntryWarnings(dictionary: OtlpDictionary): string[] {
   const { strings, mappings, functions, stacks, links, attributes } = dictionary;
   const [link] = links;
   const tables = Object.entries({
+    // The end offset of string 0 is also its length.
     string_table: strings.offsets[1],
     mapping_table: !isFirstMappingEmpty(mappings),
     location_table: !isFirstLocationEmpty(dictionary),

@@ -17,7 +17,10 @@ export interface ProfilePart {
   readonly sampleCount: number;
 }
 
-/** A part is converted, left out, or reduced to one total with these labels. */
+/**
+ * What to do with a part: convert it (`keep`), leave it out (`skip`), or drop its stacks and store
+ * only its total, under `totalLabels`.
+ */
 export type PartAction = "keep" | "skip" | { readonly totalLabels: Labels };
 
 export type EvaluatePart = (part: ProfilePart) => PartAction;

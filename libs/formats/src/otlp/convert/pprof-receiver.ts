@@ -1,9 +1,9 @@
 /*
  * The OpenTelemetry Collector's pprof receiver turns each sample type of a pprof profile into an
  * OTLP profile. It changes no values, and does not say which endpoint they came from. We work out
- * what they mean from their content, since pipelines can rename the scope. Unlike the scraper, we
- * cannot subtract the previous profile: exports do not identify their process, and may reach any
- * distributor.
+ * what they mean from their content, since pipelines can rename the scope. Some of Go's profiles
+ * hold totals since the program started. Hearth's scraper subtracts the previous profile from
+ * those, but we cannot: exports do not identify their process, and may reach any distributor.
  */
 import { knownSampleType } from "@hearth/labels/known-types";
 import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
@@ -20,7 +20,10 @@ const RECEIVER_SCOPE = "pprofreceiver";
 const SCRAPER_SCOPE = "pprofreceiver/httpclientscraper";
 /** Go's mutex and block profiles both have this period type, and the same sample types. */
 const CONTENTIONS = "contentions";
-/** Only the period type identifies Go's totals, since other senders use the same sample types. */
+/**
+ * The period types of Go's memory, mutex and block profiles, which hold such totals. The sample
+ * types would not identify them, since other senders use the same ones.
+ */
 const GO_PERIOD_TYPES = new Set(["space", CONTENTIONS]);
 /** Go's mutex profile blames the code that releases a lock, and its block profile the waiter. */
 const RELEASES = /^(?:(?:internal\/)?sync\.\(\*\w{1,20}\)\.R?Unlock|runtime\.(?:unlock|_LostContended))/u;
@@ -50,7 +53,9 @@ export class PprofReceiverRules {
   refine(kind: ProfileKind, profile: OtlpProfile, { resource, scope }: ProfileOrigin): ProfileKind {
     if (this.#periodType(profile) === CONTENTIONS) return { ...kind, name: this.#contentionName(profile) };
     if (!kind.isScaledByPeriod || kind.name !== "process_cpu") return kind;
-    // Batching can put the receiver's counts and its time into different exports.
+    // A pprof CPU profile yields both sample counts and CPU time, so converting the counts to time
+    // would count it twice. We also check the scope, because the Collector's batching can put the
+    // two into different exports.
     const hasTime =
       scope.name.includes(RECEIVER_SCOPE) ||
       (this.#timedRecordings.size > 0 && this.#timedRecordings.has(this.#recordingKey(profile, resource)));

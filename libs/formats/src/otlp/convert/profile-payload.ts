@@ -12,6 +12,7 @@ export interface PayloadParts {
 
 const VALUE_BYTES = 8;
 const HASH_BYTES = 4;
+/** A link to a trace consists of a span ID (8 bytes) and a trace ID (16 bytes). */
 const LINK_BYTES = 24;
 
 /**
@@ -21,7 +22,8 @@ const LINK_BYTES = 24;
  */
 export function profilePayload({ scopeIdentity, groups, links, hashOf }: PayloadParts): Uint8Array {
   const count = groups.reduce((sum, { values }) => sum + values.length, 0);
-  // Small buffers come from a pool, which is much cheaper than an allocation for each profile.
+  // Small buffers come from a pool, which is much cheaper than an allocation for each profile. The
+  // four extra bytes are for `PayloadNumbering`.
   const payload = Buffer.allocUnsafe(
     scopeIdentity.length + count * (HASH_BYTES + VALUE_BYTES + LINK_BYTES) + 4,
   ).fill(0);

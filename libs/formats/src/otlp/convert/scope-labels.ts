@@ -27,7 +27,10 @@ type Outcome =
 /** The maximum number of attributes that become labels, even if the tenant has no limit. */
 const MAX_ATTRIBUTES = 1024;
 
-/** The profiler names its scope after its Go module, or after the Collector that contains it. */
+/**
+ * OpenTelemetry's eBPF profiler names its scope after its Go module, or after the Collector that
+ * contains it. Both names include this text.
+ */
 const EBPF_SCOPE = "ebpf-profiler";
 
 /**
@@ -198,7 +201,7 @@ export interface LimitOptions {
   readonly scope: ScopeLabels;
   readonly profileName: string;
   readonly maxValues: number;
-  /** Whether relabeling ignores the labels of samples. */
+  /** Whether there are only the built-in relabeling rules, which ignore the labels of samples. */
   readonly hasOnlyBuiltInRules: boolean;
 }
 

@@ -48,8 +48,8 @@ export function isUnknownService(name: string): boolean {
 }
 
 /**
- * Returns the best service name that the attributes offer. If ranks tie, the first name wins. A
- * workload's name belongs to its application, so a sidecar is called `WORKLOAD/CONTAINER`.
+ * Returns the best service name that the attributes offer. If ranks tie, the first name wins. Only
+ * the main container gets a Kubernetes workload's name. A sidecar is called `WORKLOAD/CONTAINER`.
  */
 export function serviceOf(attributes: readonly TextAttribute[]): ServiceCandidate {
   const best = attributes.reduce((known, each) => betterService(known, candidateOf(each)), NO_SERVICE);

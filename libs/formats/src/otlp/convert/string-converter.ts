@@ -97,7 +97,10 @@ export class StringIndexes {
     return index === 0 ? this.#firstString : textIndex(this.#strings, index);
   }
 
-  /** Maps the converted index of a function's name to that of a form that all JVMs share. */
+  /**
+   * Takes the converted index of a function's name, and returns that of the name without the parts
+   * that differ between JVMs. See `stableJavaName`.
+   */
   functionName(index: number): number {
     if (index === 0 || !this.#mayHaveGeneratedNames) return index;
     let stableIndex = this.#functionNames.get(index);

@@ -14,6 +14,7 @@ export class SamplesBuilder {
   readonly #valueCount = new Uint32List();
   readonly #timestampCount = new Uint32List();
   #value = new Float64Array(64);
+  /** The sums that need a bigint, by sample. Their entry in `#value` is NaN. */
   readonly #wideValue = new Map<number, bigint>();
 
   /** The fields of the sample that is currently being built. */

@@ -129,7 +129,7 @@ class JsonExportDecoder {
       samples.addAttribute(indexOf(index, "attributeIndices"));
     }
     for (const value of listOf(fieldOf(sample, "values"), "values")) {
-      samples.addValue(exact(BigInt.asIntN(64, integerOf(value, "values"))));
+      samples.addValue(toNumberIfSafe(BigInt.asIntN(64, integerOf(value, "values"))));
     }
     const timestamps = fieldOf(sample, "timestampsUnixNano", "timestamps_unix_nano");
     samples.timestampCount = listOf(timestamps, "timestampsUnixNano").length;
@@ -137,7 +137,7 @@ class JsonExportDecoder {
   }
 }
 
-function exact(value: bigint): number | bigint {
+function toNumberIfSafe(value: bigint): number | bigint {
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : value;
 }

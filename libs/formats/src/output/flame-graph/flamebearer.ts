@@ -10,6 +10,7 @@ export interface Flamebearer {
   readonly flamebearer: {
     readonly names: readonly string[];
     readonly levels: readonly (readonly number[])[];
+    /** The total value of the graph. This format calls the unit of all values a "tick". */
     readonly numTicks: number;
     readonly maxSelf: number;
   };
@@ -81,6 +82,7 @@ function common(
 const OBJECTS: ReadonlySet<string> = new Set(["inuse_objects", "alloc_objects", "goroutine", "samples"]);
 
 function unitOf({ sampleType, sampleUnit }: ProfileType): { units: string; sampleRate: number } {
+  // The format states time as samples at a rate, so each nanosecond is one sample at 1 GHz.
   if (sampleType === "cpu") return { units: "samples", sampleRate: 1_000_000_000 };
   return { units: OBJECTS.has(sampleType) ? "objects" : sampleUnit, sampleRate: 100 };
 }

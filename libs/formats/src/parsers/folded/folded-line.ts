@@ -1,7 +1,7 @@
 import { VALUE_LIMIT } from "../../parsed/profile-kinds.ts";
 import { HASH, isWhitespace, type Lines } from "../../reading/text.ts";
 
-/** The three numbers that Austin writes in its full mode. */
+/** The three numbers that the Python profiler Austin writes instead of a count in its full mode. */
 export interface AustinMetrics {
   readonly micros: number;
   readonly isIdle: boolean;

@@ -96,6 +96,7 @@ function invalidCount(lines: Lines, separator: number): FormatError {
   );
 }
 
+// The argument is the number of nanoseconds per value, because Austin writes microseconds.
 const WALL = wallTime(1000);
 const CPU = cpuTime(1000);
 const ALLOCATED = memoryBytes("alloc_space");

@@ -13,7 +13,9 @@ export type TextShape =
   | "single-frames"
   /** Most lines are stacks with counts, and the rest may be a tool's messages. */
   | "mixed-stacks"
+  /** Every line ends with two counts, as in differential folded stacks. */
   | "two-counts"
+  /** The lines are stacks, but some counts are not whole numbers. */
   | "fractions"
   | "no-counts"
   /** Every line ends with a number, but nothing suggests that the rest is a stack. */
@@ -27,10 +29,16 @@ const MAX_LINES = 200;
 /** The patterns below see only this many bytes from the start of a line, or from its end. */
 const MAX_LINE_BYTES = 512;
 const HEAD_BYTES = 1024;
-/** At least one line in this many must clearly be a stack. The others may be thread names. */
+/**
+ * At least one line in this many must clearly be a stack: several frames, or a function's name. The
+ * other lines may consist of just a thread's name and a count.
+ */
 const LINES_PER_CLEAR_STACK = 10;
 
-/** Prose and source code have a space or a line break after a semicolon. */
+/**
+ * Matches a semicolon between two frames. In prose and source code, a space or a line break would
+ * follow it.
+ */
 const JOINED_FRAMES = /;[^\s;]/;
 /** A name without spaces, or one with a signature or source location as profilers write them. */
 const FUNCTION_NAME = /^(?=.*[\p{L}_])(?:[^\s=",]*[^\s=",:]|[^\s="][^="]*(?:\)(?: const)?| - \S+:\d+));?$/u;
@@ -80,7 +88,8 @@ function firstLines(text: Uint8Array): { lines: Line[]; hasOtherComments: boolea
     const separator = findSeparator(cursor);
     const hasCount = readValue(cursor, separator) !== undefined;
     if (isComment(cursor) || (!hasCount && text[start] === HASH)) {
-      // Austin writes its header even if it has taken no samples.
+      // The Python profiler Austin writes its header even if it has taken no samples, so that
+      // header alone counts as stacks. Any other comment does not.
       hasOtherComments ??= !cursor.text().startsWith("# austin: ");
       continue;
     }

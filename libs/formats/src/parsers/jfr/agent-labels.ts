@@ -1,6 +1,6 @@
 /*
- * The Java agent tags events with numeric IDs, and uploads the labels that they stand for in a
- * separate protobuf message:
+ * Pyroscope's Java agent tags JFR events with numeric IDs, and uploads the labels that they stand
+ * for in a separate protobuf message:
  *
  *   LabelsSnapshot { map<int64, Context> contexts = 1; map<int64, string> strings = 2; }
  *   Context { map<int64, int64> labels = 1; }

@@ -21,6 +21,7 @@ export interface RecordingContext {
   readonly metadata: MetadataReader;
   readonly labels: EventLabels;
   readonly corruption: CorruptionLog;
+  /** The sampling interval that follows from the sample rate in the upload request, if any. */
   readonly statedIntervalNanos: number | undefined;
   readonly firstAllocations: FirstAllocations;
   readonly onTruncated: () => void;
@@ -33,7 +34,7 @@ export interface RecordingContext {
 export class ChunkEvents {
   /** The names of the event types that have been seen so far. */
   readonly typeNames = new Set<string>();
-  /** The number of samples that the CPU-time sampler has lost. `readSettings` counts them. */
+  /** The number of samples that JDK 25's CPU-time sampler has lost. `readSettings` counts them. */
   lostSampleCount = 0;
   readonly #chunk: Chunk;
   readonly #recording: RecordingContext;

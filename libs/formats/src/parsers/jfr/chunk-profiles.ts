@@ -21,6 +21,7 @@ const MAX_PROFILES = 200;
 export interface TimeSlices {
   readonly count: number;
   readonly sliceMs: number;
+  /** The profile's start, in ticks of the chunk's clock. */
   readonly originTicks: number;
   readonly slicesPerTick: number;
 }
@@ -46,7 +47,10 @@ export class ChunkProfiles {
     );
   }
 
-  /** Returns the samples of the profile that a rule contributes to. */
+  /**
+   * Returns the samples of the profile that a rule contributes to. `profilerEvent` is the event
+   * that async-profiler samples, such as `itimer`, or empty for the JDK's own profiler.
+   */
   samplesFor({ kind, intervalNanos = 0 }: EventRule, profilerEvent: string): SamplesBuilder {
     const key = `${kind.name}:${kind.sampleTypes[0]!.type}:${profilerEvent}`;
     let entry = this.#entries.get(key);

@@ -21,6 +21,7 @@ export class CorruptionError extends FormatError {}
  */
 export class ChunkReader {
   readonly bytes: Uint8Array;
+  /** Whether integers have a variable length, with seven bits per byte, instead of a fixed one. */
   readonly isCompressed: boolean;
   position = 0;
   /** The two halves of the last integer read, as signed 32-bit values. */

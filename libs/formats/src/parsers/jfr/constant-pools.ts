@@ -12,6 +12,7 @@ import type { CorruptionLog } from "./corruption-log.ts";
 import { Encoding, type JfrType } from "./metadata.ts";
 import { skipValue, Struct } from "./struct.ts";
 
+/** The event type ID of a checkpoint. */
 const CHECKPOINT = 1;
 /** A pool's stated size may be wrong, so we reserve room for at most this many constants. */
 const MAX_PRESIZED = 1 << 16;
@@ -31,7 +32,7 @@ type Decode<T> = (reader: ChunkReader) => T;
 /** Returns the value of a field in one row (an event or constant) of a `Struct` buffer. */
 export type Getter<T> = (row: number) => T;
 
-/** The form in which a text is returned. */
+/** Chooses how a getter represents text, for example as a JavaScript string (`AS_STRING`). */
 export interface TextForm<T> {
   readonly empty: T;
   /** Decodes the string at the reader's position. */
@@ -46,6 +47,7 @@ export const AS_STRING: TextForm<string> = {
 /** The locations of all constants of one type. */
 interface Pool {
   readonly type: JfrType;
+  /** Whether the type is one of `LABEL_TYPES`, whose excess constants are ignored. */
   readonly isOptional: boolean;
   readonly ids: PairInterner;
   offsets: Uint32Array;

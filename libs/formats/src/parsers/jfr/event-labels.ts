@@ -17,6 +17,7 @@ const FIELDS = ["contextId", "spanName", "traceIdHi", "traceIdLo", "spanId"];
 const MAX_LABELS = scaledLimit(2_000_000);
 /** Memory limit for the label sets that we extend by a thread or class. Beyond it, we add none. */
 const MAX_ADDED_BYTES = scaledLimit(64 << 20);
+/** The estimated memory of one extended label set, without its labels. */
 const SET_BYTES = 200;
 const CACHED_IDS = 127;
 

@@ -1,5 +1,5 @@
 /*
- * Maps events to profile types. Events that measure the same thing in different ways are never
+ * Maps JFR events to profile types. Events that measure the same thing in different ways are never
  * added up: CPU time comes from the most accurate sampler, and other events get different types.
  * docs/reference/jfr.md lists the result.
  */
@@ -25,6 +25,7 @@ const CPU = rule("process_cpu", "cpu:nanoseconds", { "cpu:nanoseconds": [] });
 const WALL = rule("wall", "wall:nanoseconds", { "wall:nanoseconds": [] });
 const NATIVE = rule("wall", "wall:nanoseconds", { "native:nanoseconds": [] });
 const LIVE = rule("memory", "objects:count", { "live:count": [], "live_bytes:bytes": ["allocationSize"] });
+/** For samples that are triggered by something other than time, such as cache misses. */
 const UNTIMED = rule("events", "", { "samples:count": [] });
 
 /** The rules that do not depend on the profiler's settings. */
@@ -91,7 +92,8 @@ export const FIXED_RULES: ReadonlyMap<string, EventRule> = new Map(
  */
 export function rulesFor(eventType: string, settings: Settings, statedNanos?: number): EventRule[] {
   const rules = candidateRules(eventType, settings, statedNanos);
-  // The JDK leaves its older sampler on, which misses native code and counts waits for a core.
+  // Next to its CPU-time sampler, the JDK still writes `jdk.ExecutionSample`. We ignore those for
+  // CPU time, because they miss native code and count waits for a core.
   const isSuperseded = settings.hasCpuTimeSampler && eventType !== CPU_TIME_SAMPLE;
   return isSuperseded ? rules.filter(({ kind }) => kind !== CPU.kind) : rules;
 }
@@ -114,7 +116,8 @@ function candidateRules(eventType: string, settings: Settings, statedNanos?: num
       if (settings.wallMode === "alone") return wallRules;
       const main = settings.isTimed || statedNanos !== undefined ? { ...CPU, intervalNanos } : UNTIMED;
       if (settings.wallMode === "off") return [{ ...main, acceptsState: isAwake }];
-      // Both samplers may write this event, but only the wall-clock sampler records a state.
+      // The CPU sampler and the wall-clock sampler may both write this event, but only the latter
+      // records a thread state.
       return [
         { ...main, acceptsState: (state) => state === "STATE_DEFAULT" },
         { ...wall, acceptsState: (state) => state !== "STATE_DEFAULT" },

@@ -83,14 +83,14 @@ export class EventScanner {
     const reader = this.#reader;
     const { bytes, isCompressed } = reader;
     const { length } = bytes;
-    const frequent = Array<Batch | false | undefined>(ONE_BYTE).fill(undefined);
+    const batchOfOneByteId = Array<Batch | false | undefined>(ONE_BYTE).fill(undefined);
     for (let offset = HEADER_BYTES; offset < length;) {
       const size = bytes[offset]!;
       let batch: Batch | false;
       // For nearly all events, the size and the type ID take one byte each.
       if (isCompressed && size >= 2 && offset + size <= length && (size | bytes[offset + 1]!) < ONE_BYTE) {
         const id = bytes[offset + 1]!;
-        batch = frequent[id] ??= this.#batchFor(id);
+        batch = batchOfOneByteId[id] ??= this.#batchFor(id);
         reader.position = offset + 2;
         offset += size;
       } else {

@@ -93,8 +93,8 @@ export class MetadataReader {
 
 function areEqual(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
-  // Compare the last 0 to 3 bytes first. Code after a long loop is optimized before it has ever
-  // run, and V8 then has to discard it.
+  // Compare the last 0 to 3 bytes first. V8 optimizes the function during the long loop, and would
+  // have to deoptimize it on reaching code after the loop that has never run.
   const wordBytes = a.length & ~3;
   for (let at = wordBytes; at < a.length; at++) if (a[at] !== b[at]) return false;
   const viewA = new DataView(a.buffer, a.byteOffset);

@@ -100,7 +100,7 @@ export function normalizeClassName(name: string): string {
 
 /**
  * Tells whether a name can be stored as it is, without decoding it. That is safe if the name is
- * ASCII and has no dot, which all of the rules need.
+ * ASCII and has no dot, because `normalizeClassName` changes only names with a dot.
  */
 export function isOrdinaryName(name: Uint8Array): boolean {
   for (let at = 0; at < name.length; at++) if (name[at]! >= 0x80 || name[at] === DOT) return false;

@@ -8,7 +8,7 @@ import { RecentIds } from "./recent-ids.ts";
 import type { Struct } from "./struct.ts";
 
 export const NO_STACK = -1;
-/** A rough average, used only to size a cache. */
+/** We expect one frequently used sample per this many bytes of a chunk. It only sizes a cache. */
 const BYTES_PER_HOT_SAMPLE = 1000;
 const UNITS_PER_NANO = new Map([
   ["NANOSECONDS", 1],
@@ -22,7 +22,7 @@ const UNITS_PER_NANO = new Map([
  */
 const OPTIONAL_FIELDS = new Set(["samples", "weight"]);
 
-/** Returns the call tree's node for a stack's ID, or {@link NO_STACK}. */
+/** Returns the call tree's node for the 32-bit halves of a stack's ID, or {@link NO_STACK}. */
 export type StackLookup = (low: number, high: number) => number;
 
 /** Says where samples go, and how to resolve an event's fields. */
@@ -135,8 +135,9 @@ export class SampleCollector {
   }
 
   /**
-   * A sampled object stands for the bytes of one interval, or for itself if it is larger. That is
-   * how async-profiler weighs its allocation, so the live heap and the allocations agree.
+   * The profiler samples one object per `intervalBytes` allocated, so a smaller object stands for
+   * that many bytes, and a larger one for itself. async-profiler weighs allocations in the same
+   * way, so the live heap and the allocations agree.
    */
   #scaleToInterval(intervalBytes: number, count: number): void {
     const { low, high, width } = this.#event;

@@ -82,7 +82,11 @@ export class Settings {
     return this.allocBytes || DEFAULT_ALLOC_BYTES;
   }
 
-  /** Returns the time that one wall-clock sample represents. */
+  /**
+   * Returns the time that one wall-clock sample represents.
+   *
+   * @param statedNanos - the interval that follows from the sample rate in the upload request.
+   */
   wallIntervalNanos(statedNanos: number | undefined): number {
     // With the `wall` option, this sampler has an interval of its own, which no request states.
     if (this.#wallNanos !== undefined) return this.#wallNanos || DEFAULT_WALL_INTERVAL_NANOS;
@@ -90,7 +94,7 @@ export class Settings {
     return mainIntervalNanos(this.#intervalNanos || DEFAULT_WALL_INTERVAL_NANOS, statedNanos);
   }
 
-  /** Returns the time that one event of another sampler represents. */
+  /** Returns the time that one event of any sampler but the wall-clock one represents. */
   intervalNanos(eventType: string, statedNanos: number | undefined): number {
     const periodNanos = this.#periodNanos.get(eventType);
     if (periodNanos && eventType !== "jdk.ExecutionSample") return periodNanos;
@@ -101,8 +105,9 @@ export class Settings {
 }
 
 /**
- * An upload's sample rate overrides the main sampler's interval, as in Pyroscope. The exception is
- * the default rate, which the Java agent also sends if the profiler was set up in some other way.
+ * An upload's sample rate overrides the recorded interval, as in Pyroscope. The exception is the
+ * default rate (100 Hz), which the Java agent sends even if the profiler was configured with
+ * another interval.
  */
 function mainIntervalNanos(recordedNanos: number, statedNanos = DEFAULT_INTERVAL_NANOS): number {
   return statedNanos === DEFAULT_INTERVAL_NANOS ? recordedNanos : statedNanos;

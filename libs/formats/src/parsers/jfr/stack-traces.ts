@@ -30,6 +30,7 @@ export function stackDecoder(type: JfrType, context: StackContext): (reader: Chu
   const field = type.fields[framesAt];
   if (field === undefined || !field.isArray || field.isConstant || field.type.fields.length === 0)
     return () => ROOT;
+  // The fields that come before the list of frames.
   const head = new Struct({ ...type, fields: type.fields.slice(0, framesAt) });
   const frames = new FrameReader(field.type, context);
   const truncatedColumn = head.column("truncated");

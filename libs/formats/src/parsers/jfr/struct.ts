@@ -14,6 +14,7 @@ export class Struct {
   readonly fields: readonly Field[];
   /** The number of columns in a row. */
   readonly width: number;
+  /** The lower and upper 32 bits of each value. */
   readonly low: Int32Array;
   readonly high: Int32Array;
   /** The columns of the fields that are not single integers. */

@@ -11,7 +11,7 @@ import { Struct } from "./struct.ts";
 /** Virtual threads have no name unless the program gives them one. */
 const VIRTUAL_THREAD = "[virtual]";
 const MAX_NAME_LENGTH = 500;
-/** Java's libraries also put UUIDs, hash codes, IP addresses and `.7` into names of threads. */
+/** Matches the IDs in thread names: UUIDs, hash codes, IP addresses and numbers like `1.7`. */
 const THREAD_IDS =
   /(?<![\da-z])(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|(?:0x)?(?=[a-f]*\d)[\da-f]{6,}|\d+(?:\.\d+)*)(?![\da-z])/gi;
 /** A hidden class, such as a lambda's, ends with its address, a hash code, or both. */

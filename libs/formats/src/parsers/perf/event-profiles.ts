@@ -24,11 +24,11 @@ interface EventSamples {
   hasPeriods: boolean;
 }
 
-/** Collects samples by event, and gives every event a profile type of its own. */
+/** Collects samples by perf event, such as `cache-misses`, and gives each its own profile type. */
 export class EventProfiles {
   readonly #options: ParseOptions;
   readonly #events = new Map<string, EventSamples>();
-  /** The label set of each command. */
+  /** The index of each command's label set. Set 0 has no labels. */
   readonly #commands = new Map([["", 0]]);
   #hasUnlabeledCommands = false;
   #sampleCount = 0;

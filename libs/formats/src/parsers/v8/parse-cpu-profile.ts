@@ -26,6 +26,7 @@ export function parseCpuProfile(bytes: Uint8Array, options: ParseOptions): Parse
   reader.defects.report(options);
   return withoutEmpty([
     {
+      // Our values are microseconds, of 1000 nanoseconds each.
       kind: sampledCpuTime(1000),
       labels: [],
       tree: reader.tree,
@@ -134,6 +135,7 @@ function sum(values: readonly number[]): number {
 
 function meanIntervalMicros({ head, startTime, endTime }: JsonObject, sampleCount: number): number {
   if (!isNumber(startTime) || !isNumber(endTime) || endTime <= startTime) return DEFAULT_INTERVAL_MICROS;
+  // The old form of the file, which has `head`, states its times in seconds.
   const microsPerUnit = head === undefined ? 1 : 1e6;
   return ((endTime - startTime) * microsPerUnit) / Math.max(sampleCount, 1);
 }

@@ -5,7 +5,7 @@ import { isWeight, WEIGHT, type JsonObject, type JsonReader } from "../../readin
 /** This limit is lower than `MAX_TABLE_ENTRIES` because each node needs several objects. */
 const MAX_NODES = scaledLimit(1 << 20);
 
-/** A node of a V8 profile, and the stack that leads to it. */
+/** A node of a V8 profile. `stack` is the corresponding node of our call tree. */
 export interface V8Node {
   readonly fields: JsonObject;
   readonly id: number | undefined;

@@ -30,9 +30,12 @@ export interface MeteringRules {
    * configured or with its label placeholders expanded.
    */
   readonly throttled: readonly string[];
-  /** The throttled groups that have no allowance left, so all their profiles are rejected. */
+  /**
+   * A throttled group may still send a few pushes per period. These groups have used up that
+   * allowance too, so all their profiles are rejected.
+   */
   readonly exhausted: readonly string[];
-  /** Whether to keep a profile's totals when sampling drops the rest of the profile. */
+  /** Whether a profile outside the kept fraction is reduced to its totals, instead of dropped. */
   readonly keepStripped: boolean;
 }
 

@@ -26,9 +26,9 @@ import type { Relabel } from "../pprof/prepare-input.ts";
 import { keepsSampleType } from "../pprof/sample-types.ts";
 
 /**
- * The decision of quotas and sampling on a profile in an OTLP export: keep it, strip it to its
- * totals, drop it or reject it. A profile that covers several services gets a separate decision for
- * each service.
+ * What quotas and sampling (keeping only a share of the profiles) have decided for a profile in an
+ * OTLP export: keep it, strip it to its totals, drop it or reject it. A profile that covers several
+ * services gets a separate decision for each service.
  */
 export interface EvaluatedProfile {
   /** Index of the profile in the export. */

@@ -51,7 +51,10 @@ export interface ExportTask extends PushedExport {
   readonly limits: PrepareLimits;
   readonly attributes: AttributePolicy;
   readonly relabel: RelabelConfig;
-  /** The tenant's quota and sampling rules, if it has usage groups (configured sets of series). */
+  /**
+   * The tenant's quotas and sampling rules (which keep only a share of the pushed profiles), if it
+   * has usage groups (configured sets of series).
+   */
   readonly metering?: MeteringTask | undefined;
 }
 

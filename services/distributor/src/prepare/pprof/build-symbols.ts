@@ -56,8 +56,8 @@ class Numbering {
   #count = 1;
 
   /**
-   * Creates a mapping from old to new entry numbers for a table with `count` entries. Entry 0, the
-   * empty entry, is always included, even if `count` is 0.
+   * `count` is the size of the original table. Entry 0, the empty entry, is always included, even
+   * if `count` is 0.
    */
   constructor(count: number, memory: Memory) {
     this.#numbers = memory.uint32(count);

@@ -189,9 +189,9 @@ export function coveredTime(profile: WorkingProfile, { ingest, limits }: Prepare
 }
 
 /**
- * When a program ends, the Go SDK rounds `until` down, even to before `from`. The profile's stamp
- * is the true end. A window with whole seconds at both ends stays as it is, since it may be a
- * regular upload.
+ * Tells whether this is the last upload of a Go program that is ending. The SDK then rounds `until`
+ * down, even to before `from`, and the profile's timestamp is the true end. A window with whole
+ * seconds at both ends does not count, since it may be a regular upload.
  */
 function isGoFlush(
   timeNanos: bigint,

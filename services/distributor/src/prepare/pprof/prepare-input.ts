@@ -45,7 +45,10 @@ export interface PrepareLimits {
   readonly rejectNewerThanMs: number;
   /** Whether to rename the CPU samples of `wall` profiles. See `SeriesLabelRules`. */
   readonly renameWallCpu: boolean;
-  /** Whether to store a profile's time and duration uncorrected, as Pyroscope does. */
+  /**
+   * Whether to store a profile's time and duration as the client states them, as Pyroscope does.
+   * Otherwise, `coveredTime` in `ingest-hints.ts` corrects them for SDKs that stamp the end.
+   */
   readonly keepsStatedTimes?: boolean;
   /** Whether the samples of JFR recordings get labels for their thread and class. */
   readonly jfrLabels?: boolean;

@@ -53,6 +53,7 @@ const MAX_PROFILE_SIZE_BYTES = 256 << 20;
  * before they take more, and its error is clearer than one about memory.
  */
 const MAX_SERIES_BYTES = 128 << 20;
+/** The estimated memory of one series, not counting the text of its labels. */
 const SERIES_BYTES = 3_000;
 
 export interface PrepareOptions {
@@ -62,8 +63,9 @@ export interface PrepareOptions {
    */
   readonly memory?: Memory;
   /**
-   * A callback that is invoked once per profile to apply the tenant's quotas and sampling, or
-   * undefined if the tenant has no usage groups (the sets of series to which those apply).
+   * A callback that is invoked once per profile to apply the tenant's quotas and sampling (keeping
+   * only a fraction of the profiles), or undefined if the tenant has no usage groups (the sets of
+   * series to which those apply).
    */
   readonly evaluate?: SeriesEvaluator | undefined;
   readonly demangle?: Demangle;
@@ -109,8 +111,8 @@ export function preparePprof(
  * Sorts and validates the client's labels, adding a default service name if there is none.
  *
  * The labels can still change if the tenant has relabeling rules, or if the profile name has yet to
- * be derived. In those cases we only check for duplicate names here, and do the full validation
- * later.
+ * be derived (for uploads to `/ingest`). In those cases we only check for duplicate names here, and
+ * do the full validation later.
  */
 function initialLabels({ labels, limits, ingest }: PrepareInput, relabel: Relabel | undefined): Labels {
   const hasService = labels.some(({ name }) => name === "service_name");

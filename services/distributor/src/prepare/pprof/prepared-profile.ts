@@ -10,14 +10,17 @@ export interface PreparedProfile {
   readonly type: "prepared";
   /** The rows to store for each service. It is no error if no samples remain. */
   readonly services: readonly ServiceColumns[];
-  /** Whether an identical profile in another request must be a retry, and not from a replica. */
+  /**
+   * Whether an identical profile in another request must be a retry. If not, another replica of the
+   * service may have sent the same content.
+   */
   readonly isUnique?: boolean;
   /** Warnings for the tenant's list of its latest pushes, besides those from `counts`. */
   readonly warnings?: readonly string[];
   readonly counts: PrepareCounts;
   /**
-   * The result of applying the tenant's quotas and sampling, or undefined if the tenant has no
-   * usage groups (the sets of series to which those apply).
+   * The result of applying the tenant's quotas and sampling (keeping only a share of the profiles).
+   * Undefined if the tenant has no usage groups, which are the sets of series that these apply to.
    */
   readonly metering?: MeteringDecision | undefined;
 }

@@ -18,7 +18,9 @@ export interface SampleLabels {
   readonly spanId: Uint8Array | undefined;
   /** The trace IDs, 16 bytes per selected sample, or undefined if no sample has a trace ID. */
   readonly traceId: Uint8Array | undefined;
+  /** The number of labels that were ignored because their value is numeric or empty. */
   readonly numericLabels: number;
+  /** The number of span and trace IDs that were ignored because they are malformed. */
   readonly badSpanIds: number;
 }
 

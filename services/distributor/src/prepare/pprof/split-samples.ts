@@ -24,7 +24,7 @@ import { ProfileRejectedError } from "./prepared-profile.ts";
 /** A group of samples that share a label set. */
 export interface LabelGroup {
   readonly labels: Labels;
-  /** The positions of this group's samples in the list of selected samples, in ascending order. */
+  /** The positions of this group's samples in `SplitInput.setOf`, in ascending order. */
   readonly positions: Uint32Array;
 }
 
@@ -43,7 +43,7 @@ export interface SplitSamples {
 export interface SplitInput {
   /** The profile's own labels, sorted and without duplicate names. */
   readonly labels: Labels;
-  /** For each selected sample, the index of its labels in `sets`. */
+  /** For each sample to be split, the index of its labels in `sets`. */
   readonly setOf: Uint32Array;
   readonly sets: readonly (readonly Label[])[];
   /** Returns the weight of each entry in `sets`, which measures its share of the profile. */
@@ -65,7 +65,7 @@ const DROPPED = 0xff_ff_ff_ff;
  * Groups samples by their labels. Each sample's labels are combined with the profile's labels, and
  * the profile's value wins if a name appears in both. We then apply the tenant's relabeling rules
  * and merge any label sets that have become equal. Sample labels that exceed a limit are truncated
- * or removed, and those with too many values keep only the heaviest.
+ * or removed. A label with too many values keeps those with the largest share of the profile.
  *
  * @throws {ProfileRejectedError} if the profile's own labels violate a rule.
  */

@@ -156,7 +156,8 @@ export function malformed(problem: string, remedy?: string): ProfileRejectedErro
 }
 
 /**
- * Checks that a profile's type IDs take up at most {@link MAX_PROFILE_TYPES_BYTES} in total.
+ * Checks that a profile's types, written as `name:type:unit:period_type:period_unit`, take up at
+ * most {@link MAX_PROFILE_TYPES_BYTES} in total.
  *
  * @throws {ProfileRejectedError} if the limit is exceeded.
  */

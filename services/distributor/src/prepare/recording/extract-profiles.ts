@@ -74,6 +74,8 @@ function* convertedProfiles(
   recording: Recording,
   options: ExtractOptions,
 ): Generator<PushedProfile> {
+  // Unless the format states its units, a suffix of the name, as in `shop.alloc_space`, selects the
+  // profile type.
   const takesSuffix = FORMATS[format].statesUnits !== "always";
   const description = {
     ...recording.description,
@@ -137,6 +139,7 @@ function labelsOf(
 
 /** Returns how many labels a JFR sample can have before one is removed or the profile rejected. */
 function maxSampleLabels(description: UploadDescription, limits: PrepareLimits): number {
+  // Only the number of series labels matters, so their values are placeholders.
   const own = labelsOf({ kind: "any", labels: [{ name: "jfr_event", value: "any" }] }, description);
   return Math.min(
     limits.labels.maxLabelNamesPerSeries - own.length,

@@ -11,7 +11,10 @@ export interface PushedRecording {
   readonly hasGzipEncoding?: boolean;
   /** The format that the request names. If undefined, we detect it from the content. */
   readonly format: RecordingFormat | undefined;
-  /** The format that a form's part implies, which is assumed if detection fails. */
+  /**
+   * The format to assume if detection fails. In a multipart form, it follows from the name of the
+   * file's part: JFR for `jfr`, and pprof for `profile`.
+   */
   readonly fallbackFormat?: "pprof" | "jfr";
   /** The Java agent's `labels` part, optionally gzipped. */
   readonly agentLabels?: Uint8Array | undefined;
@@ -28,6 +31,7 @@ export interface UploadDescription {
   readonly fromNanos: bigint | undefined;
   readonly untilNanos: bigint | undefined;
   readonly sampleRateHz: number | undefined;
+  /** This and `aggregationType` are accepted for compatibility, and can only cause a warning. */
   readonly units: string;
   readonly aggregationType: string;
 }

@@ -50,7 +50,12 @@ export const sum = workerTask((parts: readonly Uint8Array[]) => {
 /** Does nothing. Running this task forces a thread to start and to load this module. */
 export const load = workerTask(() => undefined);
 
-/** @throws {MemoryLimitError} if the process has no room for the decompressed body. */
+/**
+ * Asks for the memory of the decompressed body, and reports its size, so that a large body gets
+ * more time before the thread counts as stalled.
+ *
+ * @throws {MemoryLimitError} if the process has no room for the decompressed body.
+ */
 function announceDecompression({ body, maxSizeBytes }: ExportTask | RecordingTask): void {
   const sizeBytes = estimateDecompressedBytes(body);
   // An uncompressed body is in memory already, and decompression stops at the limit.

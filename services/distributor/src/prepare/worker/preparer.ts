@@ -10,7 +10,10 @@ const LARGE_RECORDING_BYTES = 8 << 20;
 /** Preparing an upload takes up to about this many times its decompressed size. */
 const MEMORY_PER_BYTE = 9;
 
-/** Prepares pushed profiles and exports. */
+/**
+ * Prepares pushed profiles and OTLP exports: decodes and validates them, and encodes them as the
+ * batches that segment writers store.
+ */
 export interface Preparer {
   /** Prepares the task's pprof profiles and returns their outcomes in input order. */
   prepareProfiles(task: PrepareTask, signal: AbortSignal): Promise<EncodedOutcome[]>;
@@ -92,6 +95,7 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
   }
 }
 
+/** Predicts a task's peak memory, which the pool reserves before it starts the task. */
 function predict(task: PoolTask<typeof tasks>, inputBytes: number): MemoryNeed {
   const sizeBytes = decompressedBytesOf(task) ?? inputBytes;
   // A long recording may repeat the same stacks, and then needs little more than its own size.

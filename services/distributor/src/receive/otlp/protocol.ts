@@ -82,8 +82,8 @@ export function encodeStatus(encoding: ExportEncoding, error: DomainError): Buff
 export const VERSION_HEADER = "otlp-profiles-development-version";
 
 /**
- * Rejects an export whose version we cannot decode. Without the header, the version is 1, so a copy
- * for `-distributor.mirror.url` needs no header.
+ * Rejects an export whose version we cannot decode. Without the header, the version is 1, so the
+ * copy that we forward to a second server (`-distributor.mirror.url`) needs no header.
  *
  * @param version - the header's value. Repeated headers arrive joined by commas, and are rejected.
  * @throws {RejectedError} if the version is unsupported, malformed or repeated.
@@ -106,7 +106,7 @@ export interface PartialSuccess {
  * Builds the `partial_success` field of an export response, or returns undefined if all profiles
  * were accepted without warnings. OTLP sends warnings as a message with no rejected profiles.
  *
- * @throws {RejectedError} if all profiles were rejected, unless the export itself is valid.
+ * @throws {RejectedError} if all profiles were rejected, unless all for `ambiguous_values`.
  */
 export function partialSuccessOf({
   receivedProfiles,
@@ -119,8 +119,9 @@ export function partialSuccessOf({
     return warnings.length === 0 ? undefined : { rejectedProfiles: 0, errorMessage: warnings.join("; ") };
   const rejected = rejections.length + unlistedRejections;
   const isAll = rejected === receivedProfiles;
-  // Profiles with ambiguous values are still valid OTLP. They never fail a request by themselves,
-  // so that the status does not depend on which other profiles they are batched with.
+  // Profiles with ambiguous values, such as Go's allocations without a duration, are still valid
+  // OTLP. They never fail a request by themselves, so that the status does not depend on which
+  // other profiles they are batched with.
   const isInvalid = isAll && rejections.some(({ reason }) => reason !== "ambiguous_values");
   if (isInvalid && receivedProfiles === 1) throw new RejectedError(first);
   const counted = inContext(

@@ -73,7 +73,10 @@ export class ClientQuery {
    *
    * @returns the value for the header `X-Hearth-Estimate`, or undefined if the result is exact.
    */
-  reportEstimate(warnings: { readonly header: string | undefined; add(text: string): void }): string | undefined {
+  reportEstimate(warnings: {
+    readonly header: string | undefined;
+    add(text: string): void;
+  }): string | undefined {
     if (!this.#stated) return undefined;
     const { claim, percent: errorPercent } = this.#stated;
     const { samplingInterval } = this.#estimate!;

@@ -22,9 +22,7 @@ export interface FindingsHandlers {
   listFindings(call: FindingsCall): Promise<StoredRegression[]>;
   refreshFindings(request: RefreshRequest, call: FindingsCall): Promise<CheckCounts>;
   acceptRelease(request: ReleaseKey & { readonly note: string }, call: FindingsCall): Promise<Acceptance>;
-  /**
-   * Returns whether the release had been accepted, meaning that a user had approved of its cost.
-   */
+  /** Returns whether the release had been accepted. */
   undoAcceptance(release: ReleaseKey, call: FindingsCall): Promise<boolean>;
   listAcceptances(call: FindingsCall): Promise<readonly Acceptance[]>;
 }

@@ -1,7 +1,7 @@
 /*
- * The numbers that decide the verdict on a release, such as "slower" or "leak", in the order of the
- * method's three steps. Limits that only bound the work stay beside their code.
- * docs/internals/finding-method.md shows them in use.
+ * The numbers that decide a verdict, such as "slower" or "leak", in the order of the method's three
+ * steps. Limits that only bound the work stay beside their code. docs/internals/finding-method.md
+ * shows them in use.
  *
  * Side A is the older of the two selections that are compared, and side B the newer. A cost center
  * is a piece of code that is tested, usually an own function (one of the application) with the
@@ -277,8 +277,8 @@ export const MIN_ABSENCE_MS = 10 * MINUTE_MS;
 export const MIN_SILENCE_MS = 2 * MINUTE_MS;
 
 /**
- * A version is on standby if its instances do less than this share of their usual work. A region at
- * night usually keeps more.
+ * A version is on standby if its instances do less than this share of both their usual work and
+ * that of the other versions' instances. A region at night usually keeps more.
  */
 export const MAX_STANDBY_WORK = 0.1;
 

@@ -42,7 +42,10 @@ export interface ServiceRegistration {
    * silently ignoring a misspelled field would do harm.
    */
   readonly rejectsUnknownFields?: boolean | undefined;
-  /** Inspects the headers before the body is read, and throws to reject the call. */
+  /**
+   * Inspects the headers of a client's call after it is admitted and before its body is read, and
+   * throws to reject it. Internal listeners skip this check.
+   */
   readonly checkHeaders?: ((headers: Headers) => void) | undefined;
   /** The roles that clients need. Without them, the service can only be served internally. */
   readonly roles?: ServiceRoles | undefined;

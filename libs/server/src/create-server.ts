@@ -104,7 +104,10 @@ export interface ServerDeps {
   readonly operator?: OperatorFunctions | undefined;
   /** Learns how requests end, including those that are rejected before they reach a handler. */
   readonly observer?: RequestObserver | undefined;
-  /** The connection limit that all ports of a process share. By default, this port gets its own. */
+  /**
+   * The connection limit that all ports of a process share. By default, this port gets its own,
+   * from `settings.limits`.
+   */
   readonly connections?: OpenConnections | undefined;
 }
 

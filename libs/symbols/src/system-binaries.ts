@@ -38,7 +38,7 @@ export function withSystemBinaries(symbols: Symbols): Symbols {
   const { strings, mappings, functions, locations, lines } = symbols;
   const prefixes = Array.from(mappings.filename, (path) => path && systemPrefixOf(stringAt(strings, path)));
   if (!prefixes.some(Boolean)) return symbols;
-  // Each function's system binary: -1 until it is seen, and 0 once it is seen in any other binary.
+  // Each function's system binary: -1 until it is seen, and 0 once it is seen outside of them.
   const mappingOf = new Int32Array(functions.name.length).fill(-1);
   for (let at = 1; at < locations.mapping.length; at++) {
     const mapping = prefixes[locations.mapping[at]!] ? locations.mapping[at]! : 0;

@@ -21,9 +21,7 @@ export class StallDetector implements BucketReader {
     this.#clock = clock;
   }
 
-  /**
-   * `get` and `list` are not watched. They read only debug information, which has its own limit.
-   */
+  /** `get` and `list` are not watched. They read only debug information, with its own timeout. */
   readonly get: BucketReader["get"] = (...args) => this.#store.get(...args);
   readonly list: BucketReader["list"] = (...args) => this.#store.list(...args);
 

@@ -20,9 +20,7 @@ type AnalysisClient = <Method extends keyof AnalysisResponses>(
   signal?: AbortSignal,
 ) => Promise<AnalysisResponses[Method]>;
 
-/**
- * For the methods that `AnalysisResponses` lacks. For the others, `analysis` has stricter types.
- */
+/** Calls any method. For those in `AnalysisResponses`, `analysis` has stricter response types. */
 export const analysisService: Client<typeof AnalysisService> = createClient("hearth.v1.AnalysisService");
 
 export const analysis = analysisService as unknown as AnalysisClient;

@@ -21,7 +21,6 @@ import { ChoiceButtons, IdleNote, useShowsIdle } from "../profile/list-controls.
 const MAX_ROWS = 12;
 
 interface ComparedFunctionsProps {
-  /** The comparison of the selections A and B whose rows are listed. */
   readonly listed: Comparison;
   readonly scaling: Scaling;
   readonly isOwnOnly: boolean;

@@ -16,7 +16,7 @@ export interface FrameTree extends Values, Pick<Graph, "names" | "owners"> {
   readonly name: Uint32Array;
   readonly parent: Uint32Array;
   readonly end: Uint32Array;
-  /** The older side (A) of a comparison. The tree's own values are then the newer side (B). */
+  /** Side A of a comparison, usually the older one. The tree's own values are then side B. */
   readonly baseline: Values | undefined;
   /** If the values are estimates, this is the most that one sample stands for. */
   readonly samplingInterval?: number | undefined;

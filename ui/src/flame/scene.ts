@@ -11,7 +11,7 @@ const MIN_LABELED_PX = 24;
 const PADDING_PX = 5;
 const SHARE_WIDTH_PX = 64;
 const MIN_LABELED_SHARE = 0.02;
-/** In a comparison, a frame stays gray if it changed by at most this share of the old total. */
+/** In a comparison, a frame stays gray if it changed by at most this share of side A's total. */
 const MIN_COLORED_CHANGE = 0.01;
 const FADED_OPACITY = 0.28;
 const ANCESTOR_OPACITY = 0.55;

@@ -71,7 +71,7 @@ export function MissingSymbols({ service: { name, range, selection } }: ServiceP
   );
 }
 
-/** Links to the status page if the service's data is incomplete because pushes were rejected. */
+/** Links to the Server view if the service's data is incomplete because pushes were rejected. */
 export function RejectedProfiles({ serviceName }: { readonly serviceName: string }): VNode | null {
   const { data } = useQuery(["rejections", serviceName], (signal) =>
     arrivalsClient("listArrivals", { serviceName, outcome: "ARRIVAL_OUTCOME_REJECTED" }, signal),

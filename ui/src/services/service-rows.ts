@@ -9,7 +9,7 @@ import { linkTo } from "../address/router.ts";
 import { withoutReportedEvents, type OtherFinding } from "../changes/other-findings.ts";
 import { MIN_CHANGE, type Overview, type ServiceInfo, type ServiceRow } from "./overview.ts";
 
-/** A change of this size (0.35 is 35%) gets the strongest color. */
+/** A change of this fraction, relative to the median of all services, gets the strongest color. */
 const FULL_COLOR_CHANGE = 0.35;
 
 const NO_CHANGES: Omit<ServiceChanges, "serviceName"> = {

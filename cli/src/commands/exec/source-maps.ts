@@ -11,7 +11,7 @@ export class SourceMaps {
   readonly warnings: string[] = [];
   readonly #maps = new Map<string, { mapUrl: string | undefined; map: TraceMap | undefined }>();
 
-  /** @param mapUrl - the URL of the script's source map, or undefined if V8 has forgotten it. */
+  /** @param mapUrl - the source map's URL, or undefined if V8 has already forgotten the script. */
   apply(node: CpuNode, mapUrl: string | undefined): CpuNode {
     const { url } = node.callFrame;
     let known = this.#maps.get(url);

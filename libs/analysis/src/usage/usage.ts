@@ -174,7 +174,10 @@ export function mergeUsage(parts: readonly Usage[], grid: TimeGrid): Usage {
   return { ...parts.reduce(addTally, emptyTally()), intervalMs, endMs, wholeCount, sums, counts };
 }
 
-/** Returns the level of a total: its value per profiled second, or per profile for a gauge. */
+/**
+ * Returns the level of a total as files and verdicts use it: its value per profiled second, or per
+ * profile for a gauge.
+ */
 export function levelOf(total: number, { profileCount, coveredMs }: Coverage, isGauge: boolean): number {
   const divisor = isGauge ? profileCount : coveredMs / 1000;
   return divisor > 0 ? total / divisor : 0;

@@ -53,8 +53,8 @@ interface Candidate {
 const SEEN_PRECISION_MS = 15 * MINUTE_MS;
 
 /**
- * Detects the changes of one workload (a service and a profile type), and adds the checks that are
- * due to `planner`.
+ * Detects the changes of one workload (a service, or a part of it such as one namespace) in one
+ * profile type, and adds the checks that are due to `planner`.
  *
  * @param totals - the lasting changes of the totals, oldest first.
  */

@@ -24,7 +24,7 @@ export interface PeakPeriods extends Sides<Period> {
   readonly noise: number;
 }
 
-/** For a rate, we look for a baseline at least this far on each side of the window. */
+/** We look for a rate's baseline at least this far around the window, if the range allows. */
 const MIN_REACH_MS = 30 * MINUTE_MS;
 const MAX_STEPS = 720;
 const MIN_STEP_MS = 5000;

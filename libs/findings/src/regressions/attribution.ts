@@ -3,7 +3,7 @@
  * toward exactly one *cost center*, and toward one *cost item* of that cost center.
  *
  * The cost center is the deepest own function (one in the application's own code), and its cost
- * items are the call pairs: that function with each library or runtime function that it calls. A
+ * items are the call pairs: that function with each function outside the own code that it calls. A
  * stack without own code counts toward its deepest library, whose cost items are functions. The
  * remaining stacks, such as those of the garbage collector, count toward the runtime. `subtrees.ts`
  * adds cost centers for changes that this division would hide.

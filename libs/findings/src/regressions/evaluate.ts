@@ -154,7 +154,7 @@ function hasSameMix({ isSideBySide, isByEndpoint }: Measurement): boolean {
 
 /**
  * Tells whether each cost center is a request handler that changed evenly throughout, as it would
- * if only the number of its requests had changed.
+ * if only the number of its requests had changed. Returns false if `hasSameMix` rules that out.
  */
 function areWholeHandlers(measurement: Measurement, costCenters: readonly TestedCostCenter[]): boolean {
   if (hasSameMix(measurement)) return false;

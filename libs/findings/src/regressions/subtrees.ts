@@ -1,13 +1,14 @@
 /*
  * Each stack is charged to a *cost center*, usually its deepest own function (one of the
- * application, not of a library). We compare an older side A with a newer side B, and call the
- * ratio of the work that they did the *load*. That hides three kinds of change:
+ * application, not of a library). That hides three kinds of change:
  * - In large, flat code, many small functions grow under one caller, and pass for load.
  * - A library function that many own functions call adds a little to each of them.
  * - If one cost center is most of the program, nothing is left to compare it with.
  * In each case, some function has changed more clearly, with its callees, than any cost center. We
  * make its stacks a cost center of their own, a *subtree*. Subtrees are chosen by their totals, and
  * then tested like any cost center.
+ *
+ * The *load* is the work of the newer side B, divided by that of the older side A.
  */
 import { largest } from "@hearth/analysis/statistics";
 

@@ -59,8 +59,8 @@ async function profileInForm(body: Blob, boundary: string): Promise<Blob> {
   return new Blob([part]);
 }
 
-// This file runs in the browser. We decode a Push request by hand, because the generated protobuf
-// code and its runtime would enlarge the script by about a third.
+// This file also runs in the browser. We decode a Push request by hand, because the generated
+// protobuf code and its runtime would enlarge the browser's script by about a third.
 
 /** The field numbers on the way to the profiles, as in `proto/push/v1/push.proto`. */
 const SERIES = 1;

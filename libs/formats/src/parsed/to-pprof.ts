@@ -37,8 +37,8 @@ export function* toPprof(profile: ParsedProfile, maxSizeBytes = Infinity): Gener
 
 /**
  * Writes each symbol just before the first sample that uses it. Protobuf allows fields in any
- * order, so the output is a complete profile after every sample. The literal numbers passed to
- * `out` are the field numbers of pprof's `profile.proto`.
+ * order, so the output is a complete profile after every sample. The field numbers are those of
+ * pprof's `profile.proto`.
  */
 class PprofWriter {
   readonly out = new WireWriter(1 << 14);

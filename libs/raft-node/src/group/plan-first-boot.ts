@@ -27,7 +27,7 @@ export type PeerState =
   | { readonly type: "member"; readonly clusterId: string };
 
 export type FirstBootPlan =
-  /** Bootstrap with a peer's `clusterId`. If it is absent, this node creates the cluster ID. */
+  /** Bootstrap with a peer's `clusterId`. If it is absent, this node picks the ID's random part. */
   | { readonly type: "begin"; readonly clusterId?: string }
   | { readonly type: "join" }
   /**

@@ -44,7 +44,7 @@ export function statementOf(finding: Finding): Statement {
   return splitStatement(evaluationOf(finding));
 }
 
-/** Splits a finding's summary after its first sentence, ignoring periods within backticks. */
+/** Splits a text from the server after its first sentence, ignoring periods within backticks. */
 export function splitStatement(summary: string): Statement {
   const [, headline = summary, detail = ""] = /^((?:`[^`]*`|[^`])*?\.) (.*)$/su.exec(summary) ?? [];
   return { headline, detail };

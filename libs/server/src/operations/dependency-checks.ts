@@ -99,7 +99,7 @@ export function componentCheck(
       const { members } = pool;
       const problems = await Promise.all(members.map((member) => problemOf(member, service.typeName)));
       if (problems.includes(undefined)) return undefined;
-      // Prefer the reason that a running process gives to a failure to connect.
+      // The reason that a running process gives says more than a failure to connect.
       const reported = problems.find((problem) => problem?.isRunning);
       if (reported) {
         const reason = `${reported.reason} (reported from ${address})`;

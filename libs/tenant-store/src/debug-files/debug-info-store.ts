@@ -70,8 +70,8 @@ export class DebugInfoStore {
   /**
    * Decides whether the caller should upload a file. If so, records a pending upload, so that other
    * callers get the response `in_progress`. A pending upload is stale, and may be taken over, after
-   * `staleMs`. Even if a file is stored for the build ID, a different one is accepted, because it
-   * may describe more functions or source lines.
+   * `staleMs` (at most `MAX_UPLOAD_MS`). Even if a file is stored for the build ID, a different one
+   * is accepted, because it may describe more functions or source lines.
    *
    * @throws {ResourceExhaustedError} if the file is needed, but the tenant's quota is used up.
    * @throws {FailedPreconditionError} if the tenant is deleted up to a time in the future.

@@ -108,7 +108,7 @@ export const noBackoff: WorkerBackoff = { untilMs: 0, failureCount: 0 };
 export function stepBackoff(backoff: WorkerBackoff, outcome: JobOutcome, nowMs: number): WorkerBackoff {
   if (outcome.case === "compacted" || outcome.case === "deleted") return noBackoff;
   if (outcome.case !== "failed" || outcome.value.failureClass !== FailureClass.TRANSIENT) return backoff;
-  // `faults` lists missing or corrupt source blocks, which say nothing about the next job.
+  // Here, `faults` lists single unreadable blocks, which say nothing about the next job.
   if (outcome.value.faults.length > 0) return backoff;
   // A job that fails during the pause has hit the same outage that started the pause, so we don't
   // count it as another failure.

@@ -36,8 +36,8 @@ export class IndexThread implements AsyncDisposable {
 }
 
 /**
- * Predicts a task's memory. Indexing never takes more than `memoryBytes`: if the line numbers don't
- * fit, it keeps only the function names.
+ * Predicts a task's memory. Apart from `FIXED_BYTES`, indexing stays within `memoryBytes`: if the
+ * line numbers don't fit, it keeps only the function names.
  */
 function predict({ input: { content, memoryBytes } }: PoolTask<typeof tasks>): MemoryNeed {
   return {

@@ -14,7 +14,7 @@ const MAX_AHEAD_MS = 10 * 60_000;
 const MIN_ERROR_MS = 2_000;
 
 /**
- * Returns the exclusive end of a deletion that is requested now, which is at most the present. If
+ * Returns the exclusive end of a deletion that is requested now, normally at most the present. If
  * the tenant has profiles from the far future, the clock is behind or was ahead. They were still
  * recorded before the request, so the deletion may then extend to the newest of them.
  */

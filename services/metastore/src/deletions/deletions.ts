@@ -36,8 +36,8 @@ export interface DeletionsCapture {
  *
  * Each block records the most recent deletion that has been applied to it, so we can tell from the
  * index which blocks may still contain deleted rows. A deletion stays in force for a while after
- * the matching data has been removed, so that it also covers data that arrives late. {@link
- * Deletion} explains the stages: cleared, gone, ended and closed.
+ * the matching data has been removed, so that it also covers data that arrives late.
+ * {@link Deletion} explains the stages: cleared, gone, ended and closed.
  */
 export class Deletions {
   readonly table = new DeletionTable();

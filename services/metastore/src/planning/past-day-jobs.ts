@@ -269,7 +269,7 @@ function* downsamplingGroups(
   let batch: BlockRef[] = [];
   let sizeBytes = 0;
   for (const block of blocks) {
-    // After an earlier failure, this block must be compacted alone.
+    // After a failed job, or for a restored deletion, a block may have to be compacted alone.
     if (notes.isSolo(block.id)) {
       yield [block];
       continue;

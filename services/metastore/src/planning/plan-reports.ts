@@ -229,8 +229,8 @@ function* planDeletions(
     yield { type: "drop-block", block: id, cause: "unwanted" };
   for (const deletion of deletions.table.inForce()) {
     const { number, goneMs, stageLogMs } = deletion;
-    // A deletion of a future range, or one that had ended and was put back into force by an index
-    // rebuild (`closedMs`), need not wait for profiles that arrive late.
+    // A deletion of a future range, or one that had ended and was put back into force after a
+    // restore (`closedMs`), need not wait for profiles that arrive late.
     const keepMs = isFutureRange(deletion) || deletion.closedMs !== undefined ? 0 : settings.deletionKeepMs;
     if (goneMs !== undefined && now.logMs - stageLogMs >= keepMs) yield { type: "end-deletion", number };
   }

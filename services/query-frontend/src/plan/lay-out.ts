@@ -14,7 +14,7 @@ import { sum } from "./choose-sampling-interval.ts";
 
 export interface PlannedLeaf extends QueryLeaf<PlannedBlock> {
   /**
-   * Lowers this leaf's sampling interval (the most that one subsampled value stands for) below the
+   * Lowers this leaf's sampling interval (the most that one retained sample stands for) below the
    * query's, by this many entries of `SAMPLING_INTERVALS`.
    */
   readonly refinement?: number;

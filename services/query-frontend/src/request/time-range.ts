@@ -20,7 +20,7 @@ export interface RequestedTimes {
 
 /**
  * A request for exactly the lookback period starts slightly too early by the time that it arrives.
- * Up to this much is clipped without a warning.
+ * Up to this much, but at most 1% of the period, is clipped without a warning.
  */
 const LOOKBACK_SLACK_MS = 60_000;
 

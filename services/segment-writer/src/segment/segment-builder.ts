@@ -7,7 +7,7 @@ import type * as tasks from "./build-worker.ts";
 /** Building a segment takes a copy of its batches, and then a compressed one. */
 const MEMORY_PER_BYTE = 2;
 
-/** Builds segments (the objects that a writer stores) from batches of one service's profiles. */
+/** Builds segments (the objects that a writer stores) from batches of profiles. */
 export interface SegmentBuilder {
   /**
    * Takes over the memory of the batches, so the caller cannot use them afterwards. If the build

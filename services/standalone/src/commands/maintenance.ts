@@ -24,7 +24,7 @@ export interface MaintenanceTarget {
   readonly settings: HearthSettings;
   /** The address of the metastore. If it is empty, we use `server`, or else start a metastore. */
   readonly address: string;
-  /** The Hearth server that is running on this machine, if there is one. */
+  /** This installation's server, if it is running on this machine as the same user. */
   readonly server: RunningServer | undefined;
 }
 

@@ -107,7 +107,7 @@ class ExportConverter {
   readonly #links: LinkConverter;
   /**
    * Thread names from the eBPF profiler have their numbers masked. Other senders keep them, as
-   * in Pyroscope, and lose only a `tid=123`.
+   * in Pyroscope, except that `[main tid=123]` becomes `main`.
    */
   readonly #sampleAttributes: Record<"ebpf" | "others", SampleAttributes>;
   readonly #numbering = new PayloadNumbering();

@@ -21,8 +21,8 @@ const SCRAPER_SCOPE = "pprofreceiver/httpclientscraper";
 /** Go's mutex and block profiles both have this period type, and the same sample types. */
 const CONTENTIONS = "contentions";
 /**
- * The period types of Go's memory, mutex and block profiles, which hold such totals. The sample
- * types would not identify them, since other senders use the same ones.
+ * The period types of Go's memory, mutex and block profiles, which hold totals since the program
+ * started. The sample types would not identify them, since other senders use the same ones.
  */
 const GO_PERIOD_TYPES = new Set(["space", CONTENTIONS]);
 /** Go's mutex profile blames the code that releases a lock, and its block profile the waiter. */

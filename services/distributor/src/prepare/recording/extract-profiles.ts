@@ -74,8 +74,8 @@ function* convertedProfiles(
   recording: Recording,
   options: ExtractOptions,
 ): Generator<PushedProfile> {
-  // Unless the format states its units, a suffix of the name, as in `shop.alloc_space`, selects the
-  // profile type.
+  // Unless the format always states its units, a suffix of the name, as in `shop.alloc_space`, can
+  // select the profile type.
   const takesSuffix = FORMATS[format].statesUnits !== "always";
   const description = {
     ...recording.description,

@@ -75,8 +75,8 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
 
 /**
  * Returns the objects that the index doesn't know, and the registered blocks that are missing or
- * quarantined (left out of compaction as faulty). The unknown objects have their {@link
- * presumedKind}.
+ * quarantined (left out of compaction as faulty). The unknown objects have their
+ * {@link presumedKind}.
  */
 async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Promise<BlockRef[]> {
   const { index, compaction } = run.deps.state();
@@ -112,7 +112,7 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     .concat(missing, quarantined, missing.length > 0 ? oldSegments : []);
   // A segment cannot make us restore other segments, so an ordinary start need not read those.
   if (sinceMs > 0 && differences.every(({ kind }) => kind.type === "segment")) return differences;
-  // A segment may be registered for only some tenants. Its partial tombstone records that, unless a
+  // A segment may be registered for only some tenants. Its partial tombstone says so, unless a
   // rebuild was interrupted before it could record that.
   const mayBePartial = ({ id, kind }: BlockRef): boolean =>
     kind.type === "segment" &&

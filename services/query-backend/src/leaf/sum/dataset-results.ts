@@ -18,7 +18,7 @@ import type { Selection } from "../selection.ts";
 /** A dataset below both sizes takes hardly more memory in the cache than its result would. */
 const MIN_PROFILES = 8;
 const MIN_SAMPLES = 256;
-/** A larger result is marked `isBulk` and evicted first, so that it can't push out small ones. */
+/** A larger result is marked `isBulk`, so it doesn't push many small ones out of the cache. */
 const SMALL_RESULT_BYTES = 2 ** 20;
 
 /** Sums the samples of a query in two steps, so that the first can be cached. */

@@ -28,9 +28,9 @@ export interface NonZeroSums extends ExactColumn {
 }
 
 /**
- * A call table that queries share has the stacks of every service that was queried, so allocating a
- * sum for each would cost more than summing a query's own samples. A finished query therefore
- * leaves its zeroed sums here for the next one, unless they are garbage collected first.
+ * A table that queries share has the stacks of every service that was queried, so allocating a sum
+ * for each would cost more than summing a query's own samples. A finished query therefore leaves
+ * its zeroed sums here for the next one, unless they are garbage collected first.
  */
 let spare: WeakRef<SampleSums> | undefined;
 

@@ -15,7 +15,7 @@ interface AggregatesAndUsage {
   readonly builds: UsageReports;
   /**
    * If the aggregates cover only a random choice of the selected profiles, the total of all
-   * selected profiles, to which they are scaled.
+   * selected samples (after any sample filter), to which they are scaled.
    */
   readonly sampledTotal: number | undefined;
   /**

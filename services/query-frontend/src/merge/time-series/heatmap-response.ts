@@ -36,8 +36,8 @@ export function encodeHeatmapResponse(
   limit: ResponseLimit,
 ): EncodedResponse {
   // The backends report cells as time series points, so we can merge them the same way. With an
-  // origin of 0 and a step of 1, each point's timestamp is its cell number: `slot * ROW_COUNT +
-  // row`.
+  // origin of 0 and a step of 1, each point's timestamp is its cell number:
+  // `slot * ROW_COUNT + row`.
   const merged = mergeTimeSeries(reports, { ...options, aggregation: "sum", originMs: 0, stepMs: 1 }, limit);
   let slotCount = 0;
   const series = Array.from(merged.series, (one) => {

@@ -31,7 +31,7 @@ import {
   aggregateScopeOf,
 } from "./aggregates-query.ts";
 
-/** If only one side exceeds the time budget, we read at least this many samples of the other. */
+/** If only one side exceeds the time budget, the other side retains at least this many samples. */
 const SMALL_SIDE_SAMPLES = 85_000;
 /**
  * If we read this many samples, the estimate for a function with 5% of the total is within 8% of

@@ -12,8 +12,8 @@ import { allowSubsamples } from "../../plan/query-scope.ts";
 import { fetchProratedSelection } from "../usage/proration.ts";
 
 /**
- * An estimate keeps about this many samples. A function has few lines, so that is enough to get a
- * line with a tenth of the function's cost right to within 7%.
+ * An estimate aims for at least this many samples. A function has few lines, so that is enough to
+ * get a line with a tenth of the function's cost right to within 7%.
  */
 const DOWNSAMPLING = { retainedCount: 8_500 };
 

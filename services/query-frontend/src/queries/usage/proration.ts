@@ -1,6 +1,6 @@
 /*
- * Hearth's own queries, unlike those of Pyroscope's API, prorate profiles: one that lies half in a
- * range counts half. See docs/concepts/charts.md.
+ * Hearth's own queries prorate profiles: one that lies half in a range counts half. See
+ * docs/concepts/charts.md.
  */
 import {
   GAUGE_UNIT_MS,

@@ -119,6 +119,7 @@ export function withProgress(
     }
   };
   return (target, request) => {
+    // Only queries that forbid estimates, with this header, take long enough to show progress.
     if (!request.headers["x-hearth-exact"]) return fetch(target, request);
     const id = systemRandom.fill(new Uint8Array(12)).join("-");
     const done = new AbortController();

@@ -65,7 +65,8 @@ async function verify(maintenance: Maintenance, bytesPerSecond: number, terminal
   };
   const limit = new RateLimit(bytesPerSecond || Infinity, clock);
   const { blockCount, sizeBytes } = await verifyBucket({ ...maintenance, ...observer, index, limit }, signal);
-  // Objects that the index does not list can be normal, such as the output of a running compaction.
+  // Objects that the metastore's index does not list can be normal, such as the output of a running
+  // compaction.
   const isIntact = [...kinds.keys()].every((kind) => kind === "unregistered");
   const found = Array.from(kinds, ([kind, count]) => `${count} ${kind}`).join(", ");
   const verdict = found

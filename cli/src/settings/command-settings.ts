@@ -23,9 +23,9 @@ export const commandSchemas = {
 export type CommandSchemas = typeof commandSchemas;
 
 /**
- * The settings of the commands that use both the bucket and the index. They can be run with the
- * same flags and configuration file as the server. Only two defaults differ from the server's: the
- * metastore address and the log level.
+ * The settings of the commands that use both the bucket and the metastore's index. They can be run
+ * with the same flags and configuration file as the server. Only two defaults differ from the
+ * server's: the metastore address and the log level.
  */
 export const maintenanceSchemas = {
   ...commandSchemas,

@@ -40,8 +40,8 @@ export async function findServer<S extends CommandSchemas>(
     );
   }
   if (choice.type === "none") {
-    // Going on without a hung server is unsafe: a rebuild of the index would consider it dead, and
-    // take over its bucket.
+    // Going on without a hung server is unsafe: a rebuild of the metastore's index would consider
+    // it dead, and take over its bucket.
     const bucket = criteria.withFile?.bucket ?? "";
     const hanging = sockets.find((path, at) => responses[at] === undefined && isSocketOf(bucket, path));
     if (hanging !== undefined) {

@@ -81,7 +81,7 @@ export interface DatasetMeta {
   /**
    * The number of rows in the dataset. A profile has one row for each of its sample types. In an
    * unmerged dataset (see {@link isUnmerged}), all counts are sums over its batches, so they
-   * include duplicates.
+   * include duplicates from retried pushes.
    */
   readonly profileCount: number;
   readonly sampleCount: number;

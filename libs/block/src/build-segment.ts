@@ -46,8 +46,9 @@ export interface BuiltSegment {
 }
 
 /**
- * Builds a segment. Most datasets are stored unmerged, which leaves it to compaction to merge their
- * symbols and drop duplicates. This function is CPU-bound, so call it in a worker thread.
+ * Builds a segment: encodes batches of profiles as a level-0 block. Most datasets are stored
+ * unmerged, which leaves it to compaction to merge their symbols and drop duplicates from retried
+ * pushes. This function is CPU-bound, so call it in a worker thread.
  *
  * A dataset is skipped if it cannot be decoded, or if the metastore would reject its service name
  * or labels. Skipped datasets are reported in `failures`.

@@ -13,7 +13,8 @@ const MAX_GAPS = { perService: 7, perBlock: 16_384 };
 
 /**
  * Divides the items of a service wherever a whole period has none of them. The groups are in order
- * of time, and their items keep their order. Equal times, and thus duplicates, stay together.
+ * of time, and their items keep their order. Equal times, and thus duplicates from retried pushes,
+ * stay together.
  *
  * @param options.serviceCount - the number of services in the block.
  */

@@ -35,7 +35,8 @@ export interface UploadInfo {
    */
   readonly suffix?: string | undefined;
   /**
-   * Returns the `labels` form part that the Java agent uploads, decompressed. Not called for pprof.
+   * Returns the `labels` form part that Pyroscope's Java agent uploads, decompressed. Not called
+   * for pprof.
    */
   readonly agentLabels?: () => Uint8Array | undefined;
   /** Sets the time of each converted profile. It is called in the order of the file. */

@@ -11,7 +11,9 @@ export interface KnownType {
   readonly spellings: string;
   /**
    * - `rate`: the value builds up during the profile's duration, so profiles can be added.
-   * - `gauge`: the value exists at one moment, so its sum over time has no meaning.
+   * - `gauge`: each profile is a snapshot, so profiles are not summed over time. Queries take their
+   *   time-weighted mean, and either sum or average that over instances. See
+   *   docs/concepts/charts.md#gauges.
    * - `total`: it is stored as a rate, but Go's runtime reports the total since its start.
    */
   readonly metricType: "rate" | "gauge" | "total";
@@ -104,7 +106,7 @@ export function knownSampleType(sampleType: string): KnownType | undefined {
   return BY_SPELLING.get(spelling) ?? (spelling.startsWith("inuse_") ? KNOWN_TYPES.otherHeap : undefined);
 }
 
-/** Tells whether a type is a gauge, such as the live heap. Gauges are averaged over time. */
+/** Tells whether a type is a gauge, such as the live heap. Its snapshots are averaged over time. */
 export function isGauge(profileTypeId: string): boolean {
   return knownType(profileTypeId)?.metricType === "gauge";
 }

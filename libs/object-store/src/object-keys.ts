@@ -11,7 +11,7 @@
  *     async-queries/{hash of tenants}/{uuid}.…     asynchronous queries and their results
  *     metastore/owner.json                         names the metastore that owns the bucket
  *     metastore/roll-call                          asks the owner whether it is still running
- *     metastore/deletions/{number}.bin             requested deletions that are in force
+ *     metastore/deletions/{number}.bin             requested deletions that still apply
  *     metastore/deletions/{number}.ended           deletions that have ended
  *     metastore/retention.json                     each tenant's last retention cutoff
  *     debug-info/{tenant}/{build ID}/…             uploaded debug files; see @hearth/tenant-store

@@ -75,7 +75,10 @@ export class DurationInferrer {
     };
   }
 
-  /** For gauges, a source with too few profiles, such as a new pod, gets the median duration. */
+  /**
+   * For gauges, a source (series that share profiles) with too few snapshots, such as a new pod,
+   * gets the median duration.
+   */
   #inferType(runs: readonly Run[]): void {
     const isRate = !isGauge(runs[0]!.type);
     const found = this.#sourcesOf(runs).flatMap((source) => this.#inferSource(source, isRate) ?? []);

@@ -164,7 +164,8 @@ export function withFirstTimes({ rows, types, resolutionMs }: TypedRows): RowCol
     completed.durationNanos[row] ||= Math.round((1e6 * resolutionMs * profilesInRow(rows, row)) / count);
     const durationMs = meanDurationMs(completed, row) || 1;
     const earlierCount = Math.floor((rows.timeMs[row]! % resolutionMs) / durationMs);
-    // A gauge's profiles follow each other without pauses, so their count tells when the sum began.
+    // Each snapshot of a gauge covers the time until the next, so their count tells when the sum
+    // began.
     const mostCount = count === 1 || gauges[rows.series[row]!] ? count - 1 : Infinity;
     completed.firstTimeMs[row]! -= durationMs * Math.min(earlierCount, mostCount);
   }

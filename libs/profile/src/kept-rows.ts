@@ -6,9 +6,9 @@ import type { RowColumns } from "./profile-columns.ts";
 const ID_WORDS = 4;
 
 /**
- * Tracks the rows that a merge keeps after dropping duplicates, in the order they were added. For
- * each row, it stores the key (series, time and profile ID) and where to find the row in the
- * inputs.
+ * Tracks the rows that a merge keeps after dropping duplicates from retried pushes, in the order
+ * they were added. For each row, it stores the key (series, time and profile ID) and where to find
+ * the row in the inputs.
  */
 export class KeptRows {
   readonly #memory: Memory;

@@ -45,7 +45,7 @@ export class ProfileMerger {
     return merger.build();
   }
 
-  /** The number of rows that were dropped as duplicates. */
+  /** The number of rows that were dropped as duplicates from retried pushes. */
   get droppedRows(): number {
     return this.#droppedRows;
   }

@@ -49,7 +49,7 @@ const REPLACED: ReadonlySet<string> = new Set([
 /**
  * Removes the labels that {@link seriesOf} overwrites or deletes. Call this before grouping samples
  * by their labels. Otherwise, groups that differ only in the removed labels would become separate
- * rows in the same series, and all but the first row would be dropped as duplicates.
+ * rows in the same series, and all but the first row would be dropped like a retried push.
  */
 export function withoutReplacedLabels(labels: Labels): Labels {
   return labels.some(({ name }) => REPLACED.has(name))

@@ -4,8 +4,9 @@
  *
  * - `allow-utf8-labelnames`: it accepts label names that do not match `[a-zA-Z_][a-zA-Z0-9_]*`.
  * - `prefer-sdk`: it wants no eBPF profiles of programs that an SDK or the scraper has recorded.
- * - `hearth-charts`: it wants gauges (profile types such as the live heap) per instance, and the
- *   tenant's compatibility setting `series_as_pyroscope` to be ignored.
+ * - `hearth-charts`: it wants gauges (snapshots, such as the live heap) averaged over instances
+ *   instead of summed over them, and the tenant's compatibility setting `series_as_pyroscope` to be
+ *   ignored. See docs/concepts/charts.md#gauges.
  */
 export function acceptsOption(
   header: Headers,

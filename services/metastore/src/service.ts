@@ -68,8 +68,8 @@ export class MetastoreService implements AsyncDisposable {
   /** The directory that contains the log and the hard state. */
   #directory: Directory | undefined;
   /**
-   * The monotonic time at which this node last caught up with the leader, or undefined while it is
-   * lagging behind.
+   * The monotonic time at which this node last caught up with the leader's Raft log, or undefined
+   * while it is lagging behind.
    */
   #caughtUpSinceMs: number | undefined;
   /** The last index in the log when the node opened it. */
@@ -338,7 +338,7 @@ export class MetastoreService implements AsyncDisposable {
 
 /**
  * Returns the reason why this node is cut off from its multi-node group or lags behind it, or
- * undefined if the node has caught up.
+ * undefined if the node has caught up with the Raft log.
  */
 function groupProblem(
   status: LogStatus,

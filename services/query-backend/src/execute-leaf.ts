@@ -55,9 +55,9 @@ export interface LeafDeps {
 
 /**
  * Runs the queries of a leaf (one backend's share of a client's query) over all of its datasets
- * (what a block holds for one tenant and service), counting duplicate profiles only once. Small
- * datasets are prefetched concurrently, and large ones are read one at a time. All are summed in
- * request order, so that the result does not depend on which read finishes first.
+ * (what a block holds for one tenant and service), counting the profiles of a retried push only
+ * once. Small datasets are prefetched concurrently, and large ones are read one at a time. All are
+ * summed in request order, so that the result does not depend on which read finishes first.
  *
  * @throws {InvalidArgumentError} if a report exceeds the request's `responseLimit`.
  */

@@ -92,8 +92,9 @@ export class SourcePreference {
    */
   readonly askedService: string;
   /**
-   * With `searchesOnce`, this caches which eBPF profiles of each tenant are duplicates. Later
-   * queries reuse that, so they must not select more than the first query did.
+   * With `searchesOnce`, this caches which eBPF profiles of each tenant duplicate those of an SDK
+   * or the scraper. Later queries reuse that, so they must not select more than the first query
+   * did.
    */
   readonly overlaps: Map<string, Overlap[]> | undefined;
 

@@ -40,8 +40,10 @@ export interface QueryCall extends QueryContext {
   readonly tenants: readonly string[];
   readonly acceptsUtf8LabelNames: boolean;
   /**
-   * Whether the caller sent the option `hearth-charts`. Time series then show gauges per instance,
-   * even if the limit `series_as_pyroscope` asks for plain sums.
+   * Whether the `Accept` header has `hearth-charts=true`. Time series of a gauge, such as the live
+   * heap, are then averaged over instances (processes) instead of summed over them. It also
+   * overrides the tenant setting `series_as_pyroscope`, which sums the profiles of each step. See
+   * docs/concepts/charts.md#gauges.
    */
   readonly wantsOwnCharts?: boolean;
   /** Who is calling. It is known only for RPCs, and only with authentication. */

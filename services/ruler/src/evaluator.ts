@@ -41,14 +41,17 @@ export interface EvaluationTask {
 /** Problems are stored with each rule, so they are shortened to this many characters. */
 const MAX_PROBLEM_LENGTH = 400;
 /**
- * A total can grow by this share without any late profile, because queries may correct their guess
- * of how long a snapshot, such as a heap profile, stays valid.
+ * A total can grow by this share without any late profile, because a gauge's snapshots, such as
+ * heap profiles, are weighted by the time that they cover, and newer profiles can change the
+ * estimate of that time. See docs/concepts/charts.md#gauges.
  */
 const GROWTH_TOLERANCE = 1e-4;
 /** We check a window for late profiles for this long. By default, older profiles are rejected. */
 const MAX_WATCH_MS = 60 * 60_000;
 
-/** Evaluates rules with the public query API, which drops duplicates and honors deletions. */
+/**
+ * Evaluates rules with the public query API, which counts a retried push once and honors deletions.
+ */
 export class Evaluator {
   readonly #settings: EvaluatorSettings;
   readonly #deps: EvaluatorDeps;
@@ -102,7 +105,7 @@ export class Evaluator {
     }
     const { late, older } = await this.#findLateProfiles(task, stop);
     const evaluatedMs = this.#deps.clock.nowMs();
-    // Late profiles need time to arrive, even when we catch up and the next window follows at once.
+    // Late profiles need time to arrive, even when we work through overdue windows without a pause.
     const dueMs = evaluatedMs + this.#settings.intervalMs / 4;
     const latest = {
       ...task.window,
@@ -198,6 +201,7 @@ export class Evaluator {
       },
       {
         signal: limit.signal,
+        // Without this header, a large query may be estimated from a subset of the samples.
         headers: { "x-hearth-exact": "true" },
         onHeader: (header) => (warning = header.get("x-hearth-warning")?.slice(0, MAX_PROBLEM_LENGTH)),
       },

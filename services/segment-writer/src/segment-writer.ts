@@ -1,7 +1,7 @@
 /**
  * The segment writer collects pushes in one open segment per shard, and responds to each push once
  * its segment is stored. The code in `flush/` decides when to flush a segment, and the code in
- * `segment/` builds, uploads and registers it.
+ * `segment/` builds it (encodes it as a block), uploads it and registers it.
  *
  * A push consists of batches (encoded profiles of one service). Within a segment, the batches of
  * one tenant and service form a dataset.

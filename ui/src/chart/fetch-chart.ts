@@ -56,9 +56,9 @@ export async function fetchChart(request: ChartRequest, signal: AbortSignal): Pr
 }
 
 /**
- * Fetches the levels (values per second, or a gauge's means) of each series, largest series first.
- * Asks for more series than the chart shows, so that the caller can tell whether the chart needs an
- * "Others" series.
+ * Fetches the levels (values per second, or a gauge's means per instance) of each series, largest
+ * series first. Asks for more series than the chart shows, so that the caller can tell whether the
+ * chart needs an "Others" series.
  */
 async function fetchLevels(
   { selection, splitBy, ratesFromMs }: ChartRequest,
@@ -94,8 +94,9 @@ async function fetchLevels(
 }
 
 /**
- * Tells whether series are drawn as lines rather than stacked. Gauges don't add up, and stacking
- * instances would hide the one that differs.
+ * Tells whether series are drawn as lines rather than stacked. A gauge's series are each a mean per
+ * instance, so their stack would not match the overall mean. Stacking instances would hide the one
+ * that differs. See docs/concepts/charts.md#gauges.
  */
 function isDrawnAsLines({ selection, splitBy }: Pick<ChartRequest, "selection" | "splitBy">): boolean {
   return profileType(selection.typeId).isGauge || INSTANCE_LABELS.includes(splitBy);

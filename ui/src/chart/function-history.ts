@@ -106,8 +106,8 @@ export async function fetchTopChart(
 }
 
 /**
- * Places a history's points (values per second, or a gauge's means) on the chart's grid, which has
- * the same step.
+ * Places a history's points (values per second, or a gauge's means per instance) on the chart's
+ * grid, which has the same step.
  */
 export function levelsOn(grid: TimeGrid, { startMs = 0 }: History, points: readonly number[] = []): number[] {
   const offset = Math.round((grid.startMs - startMs) / grid.stepMs);

@@ -11,7 +11,10 @@ export const OTHERS_COLOR = "var(--edge)";
 
 export interface NamedLevels {
   readonly name: string;
-  /** The value per second (or a gauge's mean) in each step, or NaN if the step has no profiles. */
+  /**
+   * The value per second (or a gauge's mean per instance) in each step, or NaN if the step has no
+   * profiles.
+   */
   readonly levels: readonly number[];
 }
 
@@ -28,7 +31,11 @@ export interface ChartData {
   readonly overall: readonly number[];
   /** The level of all stacks, if the chart shows only some of them. */
   readonly allStacks?: readonly number[];
-  /** If true, the series are functions, which add up even for a gauge. */
+  /**
+   * If true, the series are functions. They are parts of the same profiles, so they add up to the
+   * total even for a gauge, whose series are otherwise means over different instances. See
+   * docs/concepts/charts.md#gauges.
+   */
   readonly addsUp?: boolean;
   /** If true, each series is a line of its own, so that they can be compared with each other. */
   readonly asLines?: boolean | undefined;

@@ -62,8 +62,8 @@ const LABEL_WIDTH = 74;
 const CHARACTER_WIDTH = 6.5;
 
 /**
- * Draws levels over time, as lines or stacked areas. A level is a value per second, or the mean of
- * a gauge such as the live heap.
+ * Draws levels over time, as lines or stacked areas. A level is a value per second, or the mean per
+ * instance of a gauge such as the live heap.
  */
 export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartProps): VNode {
   const { grid } = chart;

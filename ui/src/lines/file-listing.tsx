@@ -24,7 +24,10 @@ const MAX_CALLEES = 4;
 
 export interface FileListingProps extends FileLines, CallContext {
   readonly functionName: string;
-  /** Formats a sum of samples. Undefined for a gauge, whose sums mean nothing by themselves. */
+  /**
+   * Formats a sum of samples. Undefined for a gauge, whose snapshots mean nothing when summed over
+   * time. See docs/concepts/charts.md#gauges.
+   */
   readonly format: Format | undefined;
   readonly wantsSource: boolean;
   readonly links: LinkSettings | undefined;

@@ -35,8 +35,8 @@ export interface ProfilePanelProps {
   readonly source: Source;
   readonly format: Format;
   /**
-   * For a gauge, the mean per instance. The profile is a sum of many snapshots, so its values are
-   * scaled to make the root show this mean.
+   * For a gauge, the mean per instance. The profile is a time-weighted sum of snapshots, so its
+   * values are scaled to make the root show this mean. See docs/concepts/charts.md#gauges.
    */
   readonly gaugeTotal?: number | undefined;
   /**

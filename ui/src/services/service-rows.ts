@@ -108,7 +108,8 @@ export function serviceLink(service: ServiceInfo | ServiceRow): string {
 export function summarizeLevel({ rows }: Overview, type: ProfileType): string {
   const count = rows.filter(({ typeIds, typeId }) => typeIds.includes(typeId)).length;
   const services = plural(count, "service");
-  // Each gauge is a mean per instance, so the sum over services would mean nothing.
+  // A gauge's level is a mean per instance, so its sum over services is not their total. See
+  // docs/concepts/charts.md#gauges.
   if (type.isGauge) return `${type.name} per instance in ${services}`;
   const total = type.formatLevel(sumOf(rows, "level"));
   if (type.levelUnit === "cores") return `${services} ${count === 1 ? "uses" : "use"} ${total}`;

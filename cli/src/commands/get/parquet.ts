@@ -23,6 +23,7 @@ type Labels = Readonly<Record<string, string>>;
 interface Part {
   readonly seriesId: number;
   readonly timeMs: number | undefined;
+  /** The call tree with its values, in the form that also holds one run of a program. */
   readonly run: Run;
 }
 

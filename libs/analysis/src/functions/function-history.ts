@@ -3,8 +3,9 @@ import type { TimeGrid } from "../usage/usage.ts";
 import { errorOf } from "../estimate.ts";
 
 /**
- * The sums in each time step. For a gauge (such as the live heap), each profile's values are
- * multiplied by the milliseconds for which that profile stands.
+ * The sums in each time step. For a gauge (such as the live heap), each snapshot's values are
+ * multiplied by the milliseconds that it covers, so dividing by `instanceMs` gives the
+ * time-weighted mean per instance. See docs/concepts/charts.md#gauges.
  */
 export interface StepSums {
   /** 1 for each step that has profiles, whether or not they contain any of the functions. */
@@ -18,13 +19,13 @@ export interface StepSums {
   }[];
 }
 
-/** The times that are needed to turn sums into rates, or into a gauge's means. */
+/** The times that are needed to turn sums into rates, or into a gauge's means per instance. */
 export interface HistoryTimes {
   readonly grid: TimeGrid;
   /** The half-open range, from the tenant's first profile on. It may cut steps. */
   readonly startMs: number;
   readonly endMs: number;
-  /** A gauge's profile that stands for this long has the weight 1. See `gaugeUnitOf`. */
+  /** A gauge's snapshot that covers this much time has the weight 1. See `gaugeUnitOf`. */
   readonly gaugeUnitMs: number;
 }
 

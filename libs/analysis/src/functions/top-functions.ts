@@ -121,7 +121,7 @@ function measured(
 
 /**
  * Returns the factor that turns summed sample values into amounts (cores, a value per second, or a
- * gauge's mean over the time range), and the unit of those.
+ * gauge's time-weighted mean), and the unit of those.
  */
 function amountsOf({ profileTypeId, divisorMs }: TopFunctionsOptions): {
   unit: TopFunctions["unit"];

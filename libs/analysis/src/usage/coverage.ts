@@ -29,7 +29,7 @@ export function coverageOf(usage: Usage, grid: TimeGrid): Coverage {
  * Returns the level (value per second, or a gauge's mean per instance) in each step. The level is
  * NaN within a gap, and wherever some instances may be missing: around the first profile, around
  * the last profile, and next to a gap. Any other step without profiles has the level 0, or NaN for
- * a gauge.
+ * a gauge. See docs/concepts/charts.md#gauges.
  */
 export function levelsOf(usage: Usage, grid: TimeGrid, isGauge: boolean): number[] {
   const { sums, counts, firstMs, lastMs, intervalMs } = usage;

@@ -73,9 +73,9 @@ export function reportLabelTotals(
     Map.groupBy(tallies, ({ name }) => name),
     ([name, parts]) => {
       const values = valueTallies(parts, all).map(([value, { total, profileCount, firstMs, lastMs }]) => {
-        // Rates add up, so a label value gets its share of the type's level. So does a gauge's
-        // label value that occurs in every profile. Otherwise, a gauge's level is the mean of the
-        // profiles that have the value.
+        // Rates add up over label values, so each gets its share of the type's level. So does a
+        // gauge's label value that occurs in every snapshot. Otherwise, a gauge's level is the mean
+        // of the snapshots that have the value. See docs/concepts/charts.md#gauges.
         const addsUp = !type.isGauge || profileCount > (1 - ROUNDING) * all.profileCount;
         const level = addsUp ? total && (type.level * total) / all.total : total / profileCount;
         return {

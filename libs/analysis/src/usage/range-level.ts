@@ -24,7 +24,10 @@ export interface RangeTerms {
   readonly gaugeUnitMs?: number | undefined;
 }
 
-/** Returns the value per second. For a gauge, it returns the mean of its chart per instance. */
+/**
+ * Returns the value per second. For a gauge, it returns the time-weighted mean of its chart's
+ * points, each of which is a mean per instance.
+ */
 export function rangeLevelOf(
   { total, sums, counts }: Usage,
   { grid, divisorMs, gaugeUnitMs = GAUGE_UNIT_MS }: RangeTerms,

@@ -58,7 +58,7 @@ interface AddedChunk extends Pick<MergeChunk, "series" | "pages"> {
 const SUMMED_PAGES = 16;
 
 export class DatasetMerge {
-  /** The number of rows that were dropped as duplicates. */
+  /** The number of rows that were dropped as duplicates from retried pushes. */
   duplicateRows = 0;
   readonly #plan: MergePlan;
   readonly #deps: DatasetMergeDeps;

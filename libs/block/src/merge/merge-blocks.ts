@@ -13,9 +13,9 @@ import { planMerge } from "./plan-merge.ts";
  * symbols and rows of the largest dataset. Duplicate rows are dropped. The same sources always
  * produce the same IDs and bytes, regardless of their order.
  *
- * The outputs are verified before they are returned. Apart from duplicates and deleted rows, every
- * series must have the same row count, sample count and sums as in the sources. If rows were
- * summed, only the sums have to match.
+ * The outputs are verified before they are returned. Apart from duplicates from retried pushes and
+ * deleted rows, every series must have the same row count, sample count and sums as in the sources.
+ * If rows were summed, only the sums have to match.
  *
  * @throws {FaultySourcesError} if any sources are missing or corrupt. The error lists all of them.
  * @throws {InvalidArgumentError} if the sources have different shards or kinds, or cannot be

@@ -42,7 +42,8 @@ export class MergeVerifier {
   /**
    * Checks the result of the merge against the recorded input rows.
    *
-   * @param droppedRows - the number of rows that the merge dropped as duplicates.
+   * @param droppedRows - the number of rows that the merge dropped as duplicates from retried
+   *   pushes.
    * @throws {InvariantError} if any count or sum differs, in which case the result must be
    *   discarded.
    */

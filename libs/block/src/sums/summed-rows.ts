@@ -59,7 +59,7 @@ interface Sum {
   /** The number of profiles, in which one with several rows counts once per row. */
   rowProfiles: number;
   durationSumMs: number;
-  /** For a gauge, the sum of each value times its duration. */
+  /** For a gauge, the sum of each snapshot's value times the time that it covers. */
   area: number;
   /** The number of profiles, in which one that went into several sums counts only in the first. */
   ownProfiles: number;
@@ -218,7 +218,8 @@ export function emptyColumns(
 /**
  * Returns the `low` to store for a minute. Its sum mixes instances, and queries know only the mean
  * duration of its profiles. So the values of a gauge (such as the live heap) are weighted by their
- * durations, or an instance that uploads more often would count too much.
+ * durations, or an instance that uploads more often would count too much. See
+ * docs/concepts/charts.md#gauges.
  */
 function weightedLow({ low, high, area, durationSumMs, rowProfiles }: Sum): number {
   return area > 0 && high === 0 ? Math.min(WORD - 1, Math.round(area / (durationSumMs / rowProfiles))) : low;

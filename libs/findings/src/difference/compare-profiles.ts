@@ -65,8 +65,8 @@ interface ComparedAggregates extends Coverage {
   /** If the time range cuts through profiles, these aggregates have only the amounts within it. */
   readonly weighted?: readonly Aggregate[];
   /**
-   * The total and the level (the rate, or a gauge's mean) that the UI shows before any filter by
-   * function. It is absent for profiles from files.
+   * The total and the level (the rate, or a gauge's mean per instance) that the UI shows before any
+   * filter by function. It is absent for profiles from files.
    */
   readonly displayed?: { readonly total: number; readonly level: number };
 }

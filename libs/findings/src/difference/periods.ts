@@ -56,7 +56,8 @@ export function gridAround(range: Period, window: Period = range, isGauge = fals
 /**
  * Chooses the two periods that explain a window. For a rate, B is the window, or else the highest
  * peak. For a gauge, B is the highest point in the window, and A is where the growth began. If a
- * gauge only falls in the window, A is that point, and B is the window's end.
+ * gauge only falls in the window, A is that point, and B is the window's end. See
+ * docs/concepts/charts.md#gauges.
  *
  * @returns undefined if the grid has no time to compare with.
  */

@@ -112,7 +112,10 @@ export function findingOf(
 
 type Outcome = Partial<Finding> & Pick<Finding, "verdict"> & { readonly details: Details };
 
-/** Without a leak, the change of a gauge is simply that of its mean per instance. */
+/**
+ * Without a leak, the change of a gauge is simply that of its mean per instance. See
+ * docs/concepts/charts.md#gauges.
+ */
 export function leakVerdict(
   leak: FindingCause | undefined,
   totalChange: number,

@@ -79,7 +79,8 @@ function paceOf(recorded: Recorded, usage: Usage): number {
 
 /**
  * Returns the milliseconds of a step in which nothing was profiled. A gauge, such as the live heap,
- * has no such pauses, because a leak grows with the time on the clock.
+ * has no such pauses, because a leak grows with the time on the clock. See
+ * docs/concepts/charts.md#gauges.
  */
 function pauseIn({ grid, isGauge }: Recorded, usage: Usage, step: number): number {
   const startMs = grid.startMs + step * grid.stepMs;

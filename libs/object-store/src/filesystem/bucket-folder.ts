@@ -60,8 +60,9 @@ export async function makeStaging(root: string): Promise<void> {
 }
 
 /**
- * Returns whether the file system of a started bucket ignores the case of names, as that of macOS
- * does by default. Keys that differ only in case are then the same object.
+ * Returns whether the bucket's file system ignores the case of names, as that of macOS does by
+ * default. Keys that differ only in case are then the same object. Call it after {@link
+ * makeStaging}, because it looks for that folder in upper case.
  */
 export function ignoresCase(root: string): Promise<boolean> {
   return access(join(root, STAGING_FOLDER.toUpperCase())).then(

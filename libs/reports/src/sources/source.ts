@@ -14,7 +14,10 @@ export interface Source {
   readonly caption: Text;
   /** The content of `caption` for JSON output, including the `unit` of all values. */
   readonly jsonFields: object;
-  /** Formats a sum of samples: as a rate or a gauge's mean for a server, and as it is for files. */
+  /**
+   * Formats a sum of samples: as a rate or a gauge's mean per instance for a server, and as it is
+   * for files.
+   */
   readonly format: Format;
   /** The reasons why samples may be missing. */
   readonly gaps: readonly string[];

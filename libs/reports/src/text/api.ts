@@ -52,8 +52,8 @@ type NumberOrEnum<T> = number extends T ? number : string;
 
 /**
  * The `Accept` header of the UI, the CLI and MCP. Without its options, the server would hide labels
- * with dots, count a program twice if an eBPF profiler records it besides its SDK, and add up the
- * instances in the chart of a gauge.
+ * with dots, count a program twice if an eBPF profiler records it besides its SDK, and sum a
+ * gauge's chart over instances instead of averaging it. See docs/concepts/charts.md#gauges.
  */
 export const CLIENT_ACCEPT = "*/*; allow-utf8-labelnames=true; prefer-sdk=true; hearth-charts=true";
 

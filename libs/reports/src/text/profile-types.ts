@@ -7,7 +7,8 @@ export const CPU_TYPE_ID = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 
 /**
  * Describes how to show a profile type. A *total* is a sum of sample values, as in a flame graph. A
- * *level* is the height of a chart: the total per second, or for a gauge the mean per instance.
+ * *level* is the height of a chart: the total per second, or for a gauge (snapshots, such as the
+ * live heap) the time-weighted mean per instance. See docs/concepts/charts.md#gauges.
  */
 export interface ProfileType {
   readonly id: string;

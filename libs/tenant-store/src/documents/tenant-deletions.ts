@@ -101,7 +101,7 @@ export class TenantDeletions {
     }
   }
 
-  /** Catches up every few seconds. Rejects when `stop` is aborted. */
+  /** Calls {@link catchUp} every few seconds. Rejects when `stop` is aborted. */
   async followUntil(stop: AbortSignal): Promise<void> {
     for (;;) {
       await this.#deps.clock.sleep(POLL_INTERVAL_MS, stop);

@@ -59,7 +59,9 @@ const MAX_KEY_LENGTH = 512;
 const RETRY_AFTER_MS = 60_000;
 const SETTING = "-validation.max-index-bytes-per-tenant";
 
-/** Rejects new services and profile types of a tenant whose part of the index is full. */
+/**
+ * Rejects new services and profile types of a tenant whose part of the metastore's index is full.
+ */
 export class IndexQuota {
   readonly #clock: Clock;
   readonly #fetch: FetchIndexUsage | undefined;

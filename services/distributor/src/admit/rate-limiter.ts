@@ -102,7 +102,7 @@ function refillMs(rate: Rate, tokens: number, requiredBytes: number): number | u
  * Creates the error for a push that exceeds the rate limit.
  *
  * @param push.indexBytes - the portion of `sizeBytes` that is charged for storing the names of
- *   services and profile types in the index.
+ *   services and profile types in the metastore's index.
  */
 function rateError(
   tenant: string,

@@ -5,7 +5,8 @@
 export interface Now {
   /**
    * The log time. It runs while the metastore has a leader, and never jumps, so it measures every
-   * wait: leases, pauses, and the delays before objects are removed.
+   * wait: the leases of compaction jobs, the backoff before a failed job is retried, and the delays
+   * before objects are removed.
    */
   readonly logMs: number;
   /**

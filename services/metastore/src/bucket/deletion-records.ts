@@ -24,7 +24,8 @@ export async function writeDeletionRecord(
   deletion: Deletion,
   signal: AbortSignal,
 ): Promise<void> {
-  // The limit on deletions in force is irrelevant here: it never rejects a restored deletion.
+  // The limit on deletions in force (not yet ended) is irrelevant here: it never rejects a restored
+  // deletion.
   const wire = requestToWire({ ...deletion, maxInForce: 0, restored: deletion });
   const command = toBinary(RequestDeletionCommandSchema, create(RequestDeletionCommandSchema, wire));
   const bytes = Buffer.concat([Buffer.alloc(CRC_BYTES), command]);

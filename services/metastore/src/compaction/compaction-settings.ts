@@ -43,8 +43,8 @@ export interface CompactionSettings {
    */
   readonly loneAgeMs: number;
   /**
-   * How long a deletion remains in force after the matching data has been removed. During this
-   * period, matching data that arrives late is deleted too.
+   * How long a deletion remains in force (keeps applying) after the matching data has been removed.
+   * During this period, matching data that arrives late is deleted too.
    */
   readonly deletionKeepMs: number;
 }

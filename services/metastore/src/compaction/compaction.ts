@@ -38,7 +38,11 @@ export interface CompactionCapture {
 
 /** Says why a block was not registered. */
 export interface RejectionReason {
-  /** Set for the rejections to which a caller reacts in a special way. */
+  /**
+   * Set for the rejections to which a caller reacts in a special way. The block's object is not in
+   * the bucket (`gone`), was removed because it stayed unregistered (`orphaned`), or may have been
+   * removed since the leader looked for it (`stale-lookup`).
+   */
   readonly cause?: "orphaned" | "stale-lookup" | "gone";
   readonly reason: string;
 }

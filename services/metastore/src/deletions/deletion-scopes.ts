@@ -56,7 +56,10 @@ export class DeletionScopes {
   readonly #select: () => Iterable<Deletion>;
   #current: { readonly version: number; readonly scopes: DescriptorScopes } | undefined;
 
-  /** @param select - returns the deletions to consider, by default those that are in force. */
+  /**
+   * @param select - returns the deletions to consider, by default those that are in force (not yet
+   * ended).
+   */
   constructor(table: DeletionTable, select = (): Iterable<Deletion> => table.inForce()) {
     this.#table = table;
     this.#select = select;

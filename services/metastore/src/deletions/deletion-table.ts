@@ -4,8 +4,8 @@ import { DELETION_LIMITS, hashDeletion, type Deletion } from "./deletion.ts";
 const NONE: readonly Deletion[] = [];
 
 /**
- * Stores all known deletions, both in force and ended, and maintains a digest (a hash by which
- * nodes compare their state) of them.
+ * Stores all known deletions, both in force (still applied to queries and compaction) and ended,
+ * and maintains a digest (a hash by which nodes compare their state) of them.
  */
 export class DeletionTable {
   /** The deletions that are in force, keyed by deletion number and kept in ascending order. */

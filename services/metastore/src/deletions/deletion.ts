@@ -7,6 +7,9 @@ import { ELEMENT, type ElementHash, type HashWords } from "../encoding/state-dig
  * A requested deletion and its progress. `startMs` and `endMs` refer to the times of profiles. The
  * other times are from the leader's wall clock, unless their names say that they are log times (see
  * `Now`).
+ *
+ * A deletion is *in force* from its request until `endedMs`. During that time, queries hide the
+ * matching rows and compaction removes them, including rows that arrive late.
  */
 export interface Deletion extends CompiledDeletion {
   /**

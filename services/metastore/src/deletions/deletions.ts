@@ -35,9 +35,9 @@ export interface DeletionsCapture {
  * start skipping the matching rows as soon as the request is applied.
  *
  * Each block records the most recent deletion that has been applied to it, so we can tell from the
- * index which blocks may still contain deleted rows. A deletion stays in force for a while after
- * the matching data has been removed, so that it also covers data that arrives late.
- * {@link Deletion} explains the stages: cleared, gone, ended and closed.
+ * index which blocks may still contain deleted rows. A deletion stays in force (keeps hiding and
+ * removing rows) for a while after the matching data has been removed, so that it also covers data
+ * that arrives late. {@link Deletion} explains the stages: cleared, gone, ended and closed.
  */
 export class Deletions {
   readonly table = new DeletionTable();

@@ -128,8 +128,9 @@ async function registerLetters(
       continue;
     }
     const isGone = rejection?.cause === "gone";
-    // The block counts as gone, but we confirm that with a listing. If its object still exists,
-    // deleting the letter would let it be removed as an orphan.
+    // `gone` means that the registry's HEAD request did not find the block's object. We confirm
+    // that with a listing: if the object does exist, deleting the letter would leave it
+    // unregistered, and it would be removed as an orphan.
     if (isGone && (await isListed(deps, blockKeyOfLetter(letter.letter), signal))) continue;
     await deps.objectStore.delete(letter.key, signal);
     deps.metrics.deadLetters.inc({ status: isGone ? "gone" : rejection ? "given_up" : "registered" });

@@ -37,9 +37,15 @@ export interface JobBrokerDeps {
   readonly metrics: MetastoreMetrics;
   /** Used to check that this metastore owns the bucket. If it does not, no jobs are handed out. */
   readonly ownership: Pick<BucketOwnership, "confirm" | "isForeign">;
-  /** Returns whether the index has caught up with the bucket. Until then, compaction waits. */
+  /**
+   * Returns whether the block index has caught up with the bucket: whatever it lacked at startup
+   * has been restored from there (`recovery/catch-up.ts`). Until then, compaction waits.
+   */
   readonly hasBlocks: () => boolean;
-  /** Returns how long a deletion stays in force. A shortened setting applies only after a day. */
+  /**
+   * Returns how long a deletion stays in force (keeps applying to late data) after its data is
+   * gone. A shortened setting applies only after a day.
+   */
   readonly deletionKeepMs: () => number;
 }
 

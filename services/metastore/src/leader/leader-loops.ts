@@ -34,7 +34,10 @@ export interface LeaderLoopDeps extends Pick<RetentionDeps, "retentionBytesOf"> 
   readonly logger: Logger;
   readonly retentionMsOf: (tenant: string) => number;
   readonly cutoffs: Cutoffs;
-  /** Returns whether this node leads a metastore that owns the bucket and has caught up with it. */
+  /**
+   * Returns whether this node leads a metastore that owns the bucket and has restored missing
+   * deletions and blocks from it (`recovery/catch-up.ts`).
+   */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
   /** Returns whether this node leads, and all nodes can apply this build's commands. */
   readonly leadsCurrentNodes: () => boolean;

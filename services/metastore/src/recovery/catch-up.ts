@@ -5,9 +5,9 @@
  * leader.
  *
  * A node cannot tell an older copy from its own files, so after every start it assumes that it is
- * behind. The leader then restores deletions, blocks and dead letters, in this order, and followers
- * ask the leader how far it has come. Until the deletions are in force, reads fail. Until the rest
- * is done, they carry a warning.
+ * behind. The leader then *catches up*: it restores deletions, blocks and dead letters, in this
+ * order, and followers ask the leader how far it has come. Until the deletions are restored, reads
+ * fail. Until the rest is done, they carry a warning.
  */
 import { DomainError, UnavailableError } from "@hearth/errors";
 import { backoffMs, deadline, untilAborted, type Clock } from "@hearth/runtime";

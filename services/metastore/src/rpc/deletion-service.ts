@@ -71,7 +71,7 @@ export function deletionService(deps: DeletionServiceDeps): ServiceRegistration 
  * - `rewriting`: some registered blocks still contain the deleted rows.
  * - `removing`: the rows remain only in old objects that are being kept for running queries.
  * - `done`: no object contains the rows any more. Matching data that arrives late is still deleted.
- * - `ended`: the deletion is no longer in force.
+ * - `ended`: the deletion no longer applies, so matching data that arrives now is kept.
  */
 export type DeletionStage = "rewriting" | "removing" | "done" | "ended";
 

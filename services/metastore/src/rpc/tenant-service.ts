@@ -20,7 +20,9 @@ const STATES = { new: NamesState.NEW, known: NamesState.KNOWN, overgrown: NamesS
 export interface TenantServiceDeps {
   readonly reader: Reader;
   /**
-   * Pushes wait for this reader, so it must not wait until the index has caught up with the bucket.
+   * Reads for the index quota. Pushes wait for it, so unlike `reader` it does not wait while a
+   * restarted metastore restores missing deletions and blocks from the bucket
+   * (`recovery/catch-up.ts`).
    */
   readonly usageReader: Reader;
   readonly clock: Clock;

@@ -21,7 +21,7 @@ export type CommandResult =
   | { readonly type: "blocks-added"; readonly rejections: readonly BlockRejection[] }
   | ({ readonly type: "decisions-recorded" } & DecisionsRecorded)
   | ({ readonly type: "orphans-noted" } & OrphansNoted)
-  /** A claim on the bucket was processed. `claim` is the ownership claim that is now in force. */
+  /** A claim on the bucket was processed. `claim` is the resulting ownership claim. */
   | { readonly type: "bucket-claimed"; readonly claim: BucketOwnerClaim }
   | Exclude<RequestOutcome, { type: "rejected" }>
   /** The command is invalid; nothing was changed. */

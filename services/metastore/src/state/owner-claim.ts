@@ -22,9 +22,9 @@ export const OWNER_ID = /^[0-9a-f]{32}$/u;
 export const NO_CLAIM: BucketOwnerClaim = { ownerId: "", takesOver: false };
 
 /**
- * Returns the ownership claim that is in force after applying `next`. Two successive leaders may
- * each propose a different owner ID, so we keep the first ID and ignore later claims that would
- * change it.
+ * Returns the ownership claim that results from applying `next`. Two successive leaders may each
+ * propose a different owner ID, so we keep the first ID and ignore later claims that would change
+ * it.
  */
 export function applyClaim(before: BucketOwnerClaim, next: BucketOwnerClaim): BucketOwnerClaim {
   return before.ownerId === "" || before.ownerId === next.ownerId ? next : before;

@@ -69,7 +69,7 @@ export interface Selection {
   readonly rows?: RowColumns;
   /**
    * The indexes of the rows that belong to a matching series and fall within the query's time
-   * range, in ascending order. Duplicate profiles are excluded.
+   * range, in ascending order. Duplicates from retried pushes are excluded.
    */
   readonly selected: Uint32Array;
   /** The time that each row covers. Present if rows count by their share within the range. */

@@ -147,7 +147,8 @@ function blockOpener(fairnessKey: string): LeafDeps["openBlock"] {
 /**
  * Sorting or searching the list of functions sends the backends the same query again, and the
  * totals by service are most of its cost. Likewise, the queries of a UI page all search for the
- * same duplicate eBPF profiles. So we cache those responses. Returns undefined for all others.
+ * same eBPF profiles that duplicate those of an SDK or the scraper. So we cache those responses.
+ * Returns undefined for all others.
  */
 function responseKeyOf(request: InvokeRequest, blockNumbers: Uint32Array): string | undefined {
   const isRepeated = request.queries.every(({ query }) =>

@@ -1,7 +1,8 @@
 /*
- * The duplicates of a profile belong to the same tenant and service, so different services of a
- * leaf (one backend's share of a query) can be read by different threads. We hash services into a
- * few groups, because a block may hold thousands of services and this code runs on the main thread.
+ * The copies of a profile from retried pushes belong to the same tenant and service, so different
+ * services of a leaf (one backend's share of a query) can be read by different threads. We hash
+ * services into a few groups, because a block may hold thousands of services and this code runs on
+ * the main thread.
  */
 import { crc32 } from "node:zlib";
 import { create } from "@bufbuild/protobuf";

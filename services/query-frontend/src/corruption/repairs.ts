@@ -7,7 +7,7 @@ import type { BackendClient } from "../clients.ts";
 
 export interface RepairDeps {
   readonly backend: BackendClient;
-  /** Removes a block from the index, with all that is in it. */
+  /** Removes a block from the metastore's index, with all that is in it. */
   readonly discardBlock: (id: string, signal: AbortSignal) => Promise<unknown>;
   readonly discardIndex: (build: BuildLocation, id: string, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;

@@ -57,7 +57,10 @@ type AnalysisInputs =
       readonly type: "label-totals";
       readonly profileTypeId: string;
       readonly usage: UsageReports;
-      /** For a gauge, its totals with more detail in time than `usage`, to compute its mean. */
+      /**
+       * For a gauge, its totals with more detail in time than `usage`, to compute its time-weighted
+       * mean. See docs/concepts/charts.md#gauges.
+       */
       readonly timeSeries: UsageReports | undefined;
       readonly ratesFromMs: number;
       readonly divisorMs: number;

@@ -90,7 +90,8 @@ export function* planQuery<B extends BlockToRead>(
 
 /**
  * Divides blocks among leaves without splitting any block by time, so each block is read by exactly
- * one leaf. Use this when duplicate profiles cannot affect the result, as in label queries.
+ * one leaf. Use this when duplicates from retried pushes cannot affect the result, as in label
+ * queries.
  *
  * @throws {ResourceExhaustedError} if the query would read more than `maxReadBytes`.
  */

@@ -38,7 +38,10 @@ export interface QueryScope {
  * `query.proto` explains the optional fields.
  */
 export interface Proration extends TimeSpan {
-  /** A gauge's values are multiplied by their duration, measured in this unit. */
+  /**
+   * A gauge's snapshots are weighted by the time that they cover, in this unit. See
+   * docs/concepts/charts.md#gauges.
+   */
   readonly gaugeUnitMs: number;
   readonly nowMs?: number;
   readonly includesEnd?: boolean;

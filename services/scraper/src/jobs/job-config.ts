@@ -65,9 +65,9 @@ export interface ProfileKind {
 }
 
 /**
- * A recording covers as many seconds as we ask for. The other responses have the current values of
- * gauges, and allocations and waits either as totals since the program started, or as deltas since
- * the previous request.
+ * A recording covers as many seconds as we ask for. The other responses have snapshots of gauges
+ * such as the live heap, and allocations and waits either as totals since the program started, or
+ * as deltas since the previous request.
  */
 export type ValueKind = "recording" | "totals" | "deltas";
 

@@ -9,9 +9,10 @@
  * - A busy shard flushes as often as the writer's budget of uploads allows (`FlushBudget`), and
  *   at least once per segment duration. A full segment is flushed at once.
  * - A push that is large enough to justify a segment of its own only waits for the linger.
- * - While the shard's previous segment is still being built, the open segment keeps growing,
- *   because building is the bottleneck in a busy writer. We cap this delay so that one tenant's
- *   large, slow-to-build profiles cannot hold up other tenants for long.
+ * - While the shard's previous segment is still being built (encoded as a block in a worker thread,
+ *   before its upload), the open segment keeps growing, because building is the bottleneck in a
+ *   busy writer. We cap this delay so that one tenant's large, slow-to-build profiles cannot hold
+ *   up other tenants for long.
  */
 import { HOUR_MS } from "@hearth/runtime/time-units";
 

@@ -24,7 +24,7 @@ export class Shard {
 
   /**
    * Closes and returns the open segment, if there is one. The caller must call {@link buildEnded}
-   * once that segment's build has finished or failed.
+   * once that segment's build (its encoding as a block) has finished or failed.
    */
   close(nowMs: number): ClosedSegment | undefined {
     const closed = this.#open?.close();

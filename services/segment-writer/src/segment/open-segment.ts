@@ -1,7 +1,8 @@
 /**
  * An open segment buffers the pushes for one shard, until they are written to the bucket as one
  * object. It groups their batches by dataset (one per tenant and service) and keeps track of the
- * callers that wait for a response. Batches stay encoded until a worker thread builds the segment.
+ * callers that wait for a response. Batches stay encoded until a worker thread builds the segment,
+ * that is, turns them into a block.
  */
 import type { SegmentDataset } from "@hearth/block";
 import { Code } from "@hearth/errors";

@@ -33,7 +33,9 @@ export interface Maintenance {
   readonly objectStore: ObjectStore;
   readonly clock: Clock;
   readonly random: Random;
-  /** Says where the index is. It is `absent` if no metastore runs, and its directory is empty. */
+  /**
+   * Says where the block index is. It is `absent` if no metastore runs, and its directory is empty.
+   */
   readonly indexLocation: "remote" | "local" | "absent";
   /** Connects to the metastore, which may mean starting one in this process. */
   readonly openIndex: () => Promise<Client<typeof IndexService>>;

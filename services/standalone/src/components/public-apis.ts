@@ -101,7 +101,8 @@ export async function connectSmallService(
     publicApi,
     async listTenants(signal) {
       const { tenants } = await metastore.tenants.getTenants({}, { signal });
-      // The index may still hold other tenants from a time when multi-tenancy was enabled.
+      // The metastore's index may still hold other tenants from a time when multi-tenancy was
+      // enabled.
       return tenants.filter((tenant) => process.multitenancyEnabled || tenant === DEFAULT_TENANT);
     },
     openObjectStore: () => context.openObjectStore(),

@@ -52,7 +52,8 @@ function writeValue(view: DataView, at: number, value: number | bigint): void {
 
 /**
  * Writes a sequence number into the last four bytes of each payload, so that identical profiles in
- * an export can be told apart. Otherwise, they would get the same ID and be dropped as duplicates.
+ * an export can be told apart. Otherwise, they would get the same ID and be dropped like a retried
+ * push.
  */
 export class PayloadNumbering {
   readonly #counts = new Map<string, number>();

@@ -28,7 +28,7 @@ const LABELS_WARNING =
   "jfr: events have too many different labels, so some lack their thread and class; upload shorter recordings";
 
 export interface JfrOptions extends ParseOptions {
-  /** The `labels` part that the Java agent uploads with its recording, decompressed. */
+  /** The `labels` part that Pyroscope's Java agent uploads with its recording, decompressed. */
   readonly agentLabels?: Uint8Array | undefined;
   /**
    * A sample gets labels for its thread and class while it has fewer labels than this. The default

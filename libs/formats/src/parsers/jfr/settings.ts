@@ -106,8 +106,8 @@ export class Settings {
 
 /**
  * An upload's sample rate overrides the main sampler's recorded interval, as in Pyroscope. The
- * exception is the default rate (100 Hz), which the Java agent sends even if the profiler was
- * configured with another interval.
+ * exception is the default rate (100 Hz), which Pyroscope's Java agent sends even if the profiler
+ * was configured with another interval.
  */
 function mainIntervalNanos(recordedNanos: number, statedNanos = DEFAULT_INTERVAL_NANOS): number {
   return statedNanos === DEFAULT_INTERVAL_NANOS ? recordedNanos : statedNanos;

@@ -16,7 +16,7 @@ export interface PushedRecording {
    * file's part: JFR for `jfr`, and pprof for `profile`.
    */
   readonly fallbackFormat?: "pprof" | "jfr";
-  /** The Java agent's `labels` part, optionally gzipped. */
+  /** The `labels` part from Pyroscope's Java agent, optionally gzipped. */
   readonly agentLabels?: Uint8Array | undefined;
   readonly description: UploadDescription;
 }

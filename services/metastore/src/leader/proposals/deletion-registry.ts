@@ -55,7 +55,10 @@ const CONCURRENT_READS = 16;
 /** Accepts deletion requests, and records them in the bucket and in the audit log. */
 export class DeletionRegistry {
   readonly #deps: DeletionRegistryDeps;
-  /** The numbers of the deletions that the bucket is known to record as in force, and as ended. */
+  /**
+   * The numbers of the deletions that the bucket is known to record as in force (still applied to
+   * data), and as ended.
+   */
   readonly #recorded = new Set<number>();
   readonly #recordedEnded = new Set<number>();
 

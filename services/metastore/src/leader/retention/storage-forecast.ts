@@ -11,7 +11,10 @@ interface Retention extends Pick<AgeLimits, "retentionBytesOf" | "retentionMsOf"
 }
 
 export interface ForecastDeps extends Retention {
-  /** Returns the index if this node leads and has caught up with the bucket. */
+  /**
+   * Returns the block index if this node leads and has restored missing blocks from the bucket
+   * (`recovery/catch-up.ts`).
+   */
   readonly completeIndex: () => BlockIndex | undefined;
   /** Returns the free space for the bucket, if that is a local folder and can be reached. */
   readonly freeBytes?: () => Promise<number | undefined>;

@@ -195,7 +195,7 @@ export class DatasetSource {
     return this.#item(kind, [kind], (sections) => decodeSummedRows(sections.get(kind)!, place), signal);
   }
 
-  /** Returns a short hash of each profile, to find its duplicates in other datasets. */
+  /** Returns a short hash of each profile, to find copies from retried pushes in other datasets. */
   async hashes(signal: AbortSignal): Promise<Float64Array> {
     if (hasSection(this.meta, "minutes")) return (await this.sums("minutes", signal)).hashes;
     return this.remember("hashes", async (stop) => profileHashes(await this.rows(stop)), signal);
@@ -218,9 +218,10 @@ export class DatasetSource {
     memory: Memory,
     signal: AbortSignal,
   ): Promise<SamplePage> {
-    // Hiding duplicate eBPF profiles may have reduced the totals of a rollup's rows, but the
-    // subsample was drawn from the stored totals. So we read it with those, and then scale
-    // `frameless` (the value of a row's samples without frames) down to match.
+    // Hiding eBPF profiles that duplicate those of an SDK or the scraper may have reduced the
+    // totals of a rollup's rows, but the subsample was drawn from the stored totals. So we read it
+    // with those, and then scale `frameless` (the value of a row's samples without frames) down to
+    // match.
     const stored = this.isRollup ? (await this.sums("hours", signal)).rows : rows;
     const read = (reader: RangeReader) =>
       fetchRetainedSamples(subsample, { rows: stored, reader, block: this.blockId, memory }, signal);

@@ -1,7 +1,7 @@
 /*
  * Proration counts a profile by the share of its time interval that lies in the query's range. A
- * gauge, such as the live heap, is also multiplied by its duration, the time until its next profile
- * is due. See docs/concepts/charts.md.
+ * gauge's snapshot, such as the live heap, is also multiplied by the time that it covers (until the
+ * next is due), so that sums can become time-weighted means. See docs/concepts/charts.md.
  */
 import { seedOf, type TimeSpan } from "@hearth/block";
 import { LARGEST_HIGH, WORD } from "@hearth/columns";

@@ -156,9 +156,9 @@ function reportsLabel({ case: kind, value: query }: LeafQuery, name: string): bo
 }
 
 /*
- * Takes the eBPF profiles that another source duplicates out of summed rows. The frontend sends
- * these overlaps as deletions with the sequence number 0. Unlike a real deletion, an overlap may be
- * approximate, so a sum that is partly hidden keeps the corresponding share of its total.
+ * Takes the eBPF profiles that an SDK or the scraper duplicates out of summed rows. The frontend
+ * sends these overlaps as deletions with the sequence number 0. Unlike a real deletion, an overlap
+ * may be approximate, so a sum that is partly hidden keeps the corresponding share of its total.
  */
 
 type Rows = Pick<SummedRows, "index" | "rows">;

@@ -32,8 +32,8 @@ export interface ReadPlan {
 }
 
 /**
- * The rows of a dataset, which are read ahead of summing. Duplicate profiles are dropped later,
- * when the dataset is summed.
+ * The rows of a dataset, which are read ahead of summing. Duplicates from retried pushes are
+ * dropped later, when the dataset is summed.
  */
 export interface SelectedRows {
   readonly selection: Selection;

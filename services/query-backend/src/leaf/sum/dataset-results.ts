@@ -3,10 +3,10 @@
  * same result as before. We cache the sums that a query has computed from each dataset.
  *
  * Such a result depends only on the dataset, its subsample, its debug information, the query and
- * which rows were summed with which weights. Ranges, selectors, deletions and duplicate profiles
- * only affect those rows and weights. So we still compute these for every query, which is cheap,
- * and use a result only if it was made from exactly the same ones. A cached result can therefore
- * never differ from an uncached one.
+ * which rows were summed with which weights. Ranges, selectors, deletions and duplicates from
+ * retried pushes only affect those rows and weights. So we still compute these for every query,
+ * which is cheap, and use a result only if it was made from exactly the same ones. A cached result
+ * can therefore never differ from an uncached one.
  */
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
@@ -86,7 +86,8 @@ export class DatasetResults {
       meta,
       `result/${this.#queryKey}/${crc32(series)}/${cuts}/${symbolizationKey}/${sampling?.samplingInterval}/${sampling?.subsample?.types[0]?.retained.offset}`,
     );
-    // Hiding duplicate eBPF profiles can also change the totals of a rollup's summed rows.
+    // Hiding eBPF profiles that duplicate those of an SDK or the scraper can also change the totals
+    // of a rollup's summed rows.
     const checksum = crc32(selected, isRollup ? crc32(rows!.total.low) : 0);
     const known = this.#cache.find(key) as Result | undefined;
     return {

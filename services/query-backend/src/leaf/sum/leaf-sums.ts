@@ -31,8 +31,9 @@ export class LeafSums {
   constructor(accumulators: readonly Accumulator[], sources: readonly DatasetSource[], plan: ReadPlan) {
     this.#accumulators = accumulators;
     this.#plan = plan;
-    // A rollup (a downsampled copy) replaces all blocks of its time, so it can have no duplicates.
-    // An empty time range keeps it from overlapping any other dataset.
+    // A rollup (a downsampled copy) replaces all blocks of its time, so no other block has a copy
+    // of its profiles from a retried push. An empty time range keeps it from overlapping any other
+    // dataset.
     const metas = sources.map(({ meta, isRollup }) =>
       isRollup ? { ...meta, minTimeMs: Infinity, maxTimeMs: -Infinity } : meta,
     );

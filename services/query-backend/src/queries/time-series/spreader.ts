@@ -17,8 +17,10 @@ import type { Points } from "./points.ts";
 const MAX_POINTS = scaledLimit(2 ** 23);
 
 /**
- * Divides each row among the points whose time buckets overlap the time that the row stands for.
- * The value of a gauge is multiplied by the length of that time.
+ * Divides each row among the points whose time buckets overlap the time that the row stands for. A
+ * gauge's rows are snapshots, which cannot be summed over time. Their values are multiplied by the
+ * milliseconds of overlap, so that the query frontend can divide by time to get a time-weighted
+ * mean.
  */
 export class Spreader {
   readonly presence: Presence = new Presence();
@@ -131,9 +133,11 @@ const JITTER_SHARE = 0.01;
 type Span = [startMs: number, endMs: number];
 
 /**
- * Finds the times in which each group of a gauge, such as the live heap, had a running instance. A
- * group's label may occur in only some profiles of an instance. The group then still counts as
- * present for as long as that instance is, so that the groups add up to the total.
+ * Finds the times in which each group of a gauge, such as the live heap, had a running instance.
+ * Dividing the group's time-weighted sum by that time gives its mean, summed over instances. Series
+ * that share a profile belong to one instance. A group's label may occur in only some profiles of
+ * an instance. The group then still counts as present for as long as that instance is, so that the
+ * groups add up to the total.
  */
 class Presence {
   readonly #series = new Map<

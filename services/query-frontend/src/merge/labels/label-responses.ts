@@ -34,7 +34,9 @@ export interface LabelSetOptions {
 
 interface LabelSetsInput {
   readonly reports: EncodedLabelSets;
-  /** A short list from the index, in place of reports. Its sets are distinct already. */
+  /**
+   * A short list of distinct label sets from the metastore's block index, in place of `reports`.
+   */
   readonly indexSets?: readonly Labels[] | undefined;
   readonly options: LabelSetOptions;
   readonly format: Encoding;

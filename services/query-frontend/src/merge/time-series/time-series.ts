@@ -9,7 +9,8 @@ import { type ReportedPoints, ReportedSeries } from "./reported-series.ts";
 
 /**
  * How the values of several profiles are combined into one point. The last two are for gauges, such
- * as the live heap: the mean of one instance, and the mean of all instances added up.
+ * as the live heap. Both take the time-weighted mean of the snapshots: `perInstance` averages it
+ * over instances, and `allInstances` sums it over them. See docs/concepts/charts.md#gauges.
  */
 export type Aggregation = "sum" | "average" | "perInstance" | "allInstances";
 

@@ -6,7 +6,10 @@ import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 export interface UsageReports {
   readonly reports: readonly Uint8Array[];
   readonly grid: TimeGrid;
-  /** If set, a gauge's values were multiplied by the time that they cover, in this unit. */
+  /**
+   * If set, a gauge's snapshots were weighted by the time that they cover, in this unit. See
+   * docs/concepts/charts.md#gauges.
+   */
   readonly gaugeUnitMs?: number | undefined;
 }
 

@@ -78,7 +78,8 @@ export function planChanges(frontend: QueryFrontend, request: ChangesRequest, ca
     displayedQuery: withProration(frontend, {
       range: request.skipLevels ? undefined : period,
       matchers,
-      // A gauge's mean is taken over the steps of a chart. A rate needs only one total.
+      // A gauge's time-weighted mean is taken over the steps of a chart. A rate needs only one
+      // total. See docs/concepts/charts.md#gauges.
       grid: gridOver(period, listsHeaps || isGauge(chosenType ?? "") ? MAX_CHART_STEPS : 1),
       groupBy: [SERVICE_NAME_LABEL, ...typeLabels],
     }),

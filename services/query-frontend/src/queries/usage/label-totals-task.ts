@@ -38,8 +38,8 @@ export async function fetchLabelTotalsTask(
     // Each profile counts by the share of its duration that lies in the range.
     fetchUsage(frontend, withProration(frontend, query), call),
     // Over long ranges, tallies come from sums by hour, because sums by minute lack some labels.
-    // The mean of a gauge, such as the live heap, needs finer steps to agree with its chart, so we
-    // fetch that type again without tallies.
+    // The time-weighted mean of a gauge, such as the live heap, needs finer steps to agree with its
+    // chart, so we fetch that type again without tallies. See docs/concepts/charts.md#gauges.
     isGauge(profileTypeId)
       ? fetchUsage(
           frontend,

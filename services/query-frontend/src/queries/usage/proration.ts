@@ -50,8 +50,8 @@ export function withProration<Selection extends UsageQuery>(
 }
 
 /**
- * Like {@link withProration}. The profiles of a gauge, such as the live heap, are weighted by the
- * time for which they stand. This scales the weights so that an average profile has the weight 1.
+ * Like {@link withProration}. The snapshots of a gauge, such as the live heap, are weighted by the
+ * time that they cover. This scales the weights so that an average profile has the weight 1.
  */
 export async function fetchProratedSelection<Selection extends UsageQuery>(
   frontend: QueryFrontend,

@@ -1,5 +1,5 @@
 import type { RollupPeriod } from "@hearth/block";
-import { coversLabels, compileDeletion, deletedSpans, type CompiledDeletion } from "@hearth/block/deletions";
+import { coversLabels, compileDeletion, deletedRanges, type CompiledDeletion } from "@hearth/block/deletions";
 import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 
 import { mergedBlockId, mergedLineage } from "../../libs/block/src/merge/output-identity.ts";
@@ -115,11 +115,11 @@ export function rollUpObjects(
 }
 
 /**
- * Filters out the rows that the deletions cover. `deletedSpans` works on series, so we pass each
+ * Filters out the rows that the deletions cover. `deletedRanges` works on series, so we pass each
  * row as a separate series.
  */
 function withoutDeleted(rows: readonly number[], deletions: readonly CompiledDeletion[]): readonly number[] {
-  const spans = deletedSpans(
+  const ranges = deletedRanges(
     rows.length,
     deletions.map(({ matchers, startMs, endMs }) => ({
       series: rows.flatMap((row, series) => (coversLabels(matchers, labelsOfRow(row)) ? [series] : [])),
@@ -127,5 +127,5 @@ function withoutDeleted(rows: readonly number[], deletions: readonly CompiledDel
       endMs,
     })),
   );
-  return spans ? rows.filter((row, series) => !spans.isDeleted(series, timeOfRow(row))) : rows;
+  return ranges ? rows.filter((row, series) => !ranges.isDeleted(series, timeOfRow(row))) : rows;
 }

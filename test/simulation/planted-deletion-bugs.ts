@@ -45,7 +45,7 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "deletion covers data before its start",
-    "libs/block/src/deletions/deleted-spans.ts",
+    "libs/block/src/deletions/deleted-ranges.ts",
     "return low > first && timeMs < this.#ends[low - 1]! ? low - 1 : -1;",
     "return timeMs < (this.#ends[Math.max(first, low - 1)] ?? 0) ? Math.max(first, low - 1) : -1;",
   ),

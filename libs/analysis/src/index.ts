@@ -7,7 +7,7 @@ export {
 } from "./aggregates/aggregated-profile.ts";
 export { joinRuns, withPathsOf, type Run } from "./aggregates/join-runs.ts";
 export { LineTreeBuilder } from "./aggregates/line-tree-builder.ts";
-export { isSampled, planSample, type ProfileSample } from "./aggregates/profile-sample.ts";
+export { isInSubset, planSubset, type ProfileSubset } from "./aggregates/profile-subset.ts";
 export { compareText } from "./compare-text.ts";
 export {
   analyzeProfile,

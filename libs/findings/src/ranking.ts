@@ -18,6 +18,6 @@ export function notability(fleet: readonly Ranked[]): (service: Ranked) => boole
  * Estimates how many ms of the queried period have profiles: the longest time for which any one
  * service sent them.
  */
-export function spanOf(fleet: readonly Pick<Ranked, "activeMs">[]): number {
+export function longestActiveMs(fleet: readonly Pick<Ranked, "activeMs">[]): number {
   return fleet.reduce((longest, { activeMs }) => Math.max(longest, activeMs), 0);
 }

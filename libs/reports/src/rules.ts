@@ -23,13 +23,13 @@ import {
 } from "./text/rules.ts";
 
 export interface NewRule extends Selection {
-  /** The function's full name, or a short form of it unless `isExact` is set. */
+  /** The function's full name, or a short form of it unless `hasFullNames` is set. */
   readonly functionName: string | undefined;
   /**
    * Whether `type` is a full profile type ID and `functionName` a full name. Otherwise, both are
    * looked up in the stored profiles.
    */
-  readonly isExact: boolean;
+  readonly hasFullNames: boolean;
   /** If it is empty, the server chooses the ID. */
   readonly id: string;
   /** The prefix `profiles_recorded_` may be left out. */
@@ -117,7 +117,7 @@ async function resolveNames(
   server: Server,
   wanted: NewRule,
 ): Promise<{ typeId: string; functionName: string | undefined }> {
-  if (wanted.isExact) return { typeId: wanted.type ?? "", functionName: wanted.functionName };
+  if (wanted.hasFullNames) return { typeId: wanted.type ?? "", functionName: wanted.functionName };
   const source = await ServerSource.open(server, wanted);
   const { functionName } = wanted;
   if (functionName === undefined) return { typeId: source.type.id, functionName };

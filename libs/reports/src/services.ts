@@ -1,4 +1,4 @@
-import { spanOf } from "@hearth/findings/ranking";
+import { longestActiveMs } from "@hearth/findings/ranking";
 import { isCodeChange } from "@hearth/findings/verdicts";
 
 import {
@@ -52,7 +52,7 @@ export async function reportServices(
   const services = found.slice(0, limit);
   const peers = await fetchOutliers(server, options, found);
   const measured = fleet.services.find(({ level }) => level !== undefined);
-  const spanMs = spanOf(fleet.services.map(({ activeMs = 0 }) => ({ activeMs })));
+  const spanMs = longestActiveMs(fleet.services.map(({ activeMs = 0 }) => ({ activeMs })));
   const rows = services.map((service): Row => {
     const {
       level,

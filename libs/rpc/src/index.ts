@@ -43,5 +43,5 @@ export { serveOnSocket } from "./socket-server.ts";
 export { needsTenant, requestGate, type AdmitCall } from "./request-gate.ts";
 export { undiciTransport, type ClientTls, type ClosableTransport } from "./undici-transport.ts";
 export { acceptsOption } from "./accept-options.ts";
-export { type ResponseForm, responseFormKey, encodedMessage, writtenResponse } from "./response-form.ts";
+export { type ResponseForm, responseFormKey, encodedMessage, preEncodedResponse } from "./response-form.ts";
 export { sentMessageKey, unknownFieldsOf } from "./unknown-fields.ts";

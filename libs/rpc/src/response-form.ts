@@ -59,7 +59,7 @@ export function encodedMessage<D extends DescMessage>(schema: D, bytes: Uint8Arr
  * @returns the response message, which may be just a placeholder for the encoded bytes. See
  *   `ResponseForm`.
  */
-export async function writtenResponse<Desc extends DescMessage>(
+export async function preEncodedResponse<Desc extends DescMessage>(
   schema: Desc,
   { responseForm }: { readonly responseForm: ResponseForm },
   fetch: (format: Encoding) => Promise<Uint8Array>,

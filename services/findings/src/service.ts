@@ -8,7 +8,7 @@ import {
 } from "@hearth/tenant-store";
 
 import { CheckRunner } from "./checks/check-runner.ts";
-import type { Findings } from "./checks/check-session.ts";
+import type { FindingsDeps } from "./checks/check-session.ts";
 import type { FindingsSettings } from "./config.ts";
 import { checkMetrics } from "./metrics.ts";
 import { acceptRelease, listAcceptances, undoAcceptance } from "./rpc/acceptances.ts";
@@ -33,7 +33,13 @@ export class FindingsService implements AsyncDisposable {
   constructor(settings: FindingsSettings, deps: FindingsServiceDeps) {
     const store = new StoredFindings(deps);
     const checks = (this.#checks = new CheckRunner({ ...deps, store, metrics: checkMetrics(deps.registry) }));
-    const findings: Findings = { ...deps, settings, store, checks, acceptances: new TenantAcceptances(deps) };
+    const findings: FindingsDeps = {
+      ...deps,
+      settings,
+      store,
+      checks,
+      acceptances: new TenantAcceptances(deps),
+    };
     this.handlers = {
       listChanges: (request, format, call) => listChanges(findings, request, format, call),
       listFindings: (call) => listFindings(findings, call),

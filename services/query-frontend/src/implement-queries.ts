@@ -84,7 +84,7 @@ function callOf({ service, values, requestHeader, signal }: HandlerContext): Que
   return {
     tenants: values.get(tenantsKey),
     acceptsUtf8LabelNames: acceptsOption(requestHeader, "allow-utf8-labelnames"),
-    wantsOwnCharts: acceptsOption(requestHeader, "hearth-charts"),
+    wantsMeanPerInstance: acceptsOption(requestHeader, "hearth-charts"),
     sources: prefersSdk ? new SourcePreference() : undefined,
     identity: values.get(callerKey)?.identity,
     responseForm: values.get(responseFormKey),

@@ -45,7 +45,7 @@ export interface QueryCall extends QueryContext {
    * overrides the tenant setting `series_as_pyroscope`, which sums the profiles of each step. See
    * docs/concepts/charts.md#gauges.
    */
-  readonly wantsOwnCharts?: boolean;
+  readonly wantsMeanPerInstance?: boolean;
   /** Who is calling. It is known only for RPCs, and only with authentication. */
   readonly identity?: Identity | undefined;
   /**

@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { ScrapeSettings } from "./config.ts";
 import { JsonItems } from "./discovery/json-items.ts";
 import type { Get } from "./http/http-get.ts";
-import { BaselineMemory, Buffers } from "./scraping/memory.ts";
+import { BaselineMemory, InFlightBudget } from "./scraping/memory.ts";
 import { INTERVAL_MS, jobsOf, ONLY_MEMORY, respond, World } from "../test/world.ts";
 
 function podOf(namespace: string, name: string, container: object = {}) {
@@ -143,7 +143,7 @@ describe.each([
   const red = { tenant: "red", group: "a" };
 
   it("in flight", () => {
-    const buffers = new Buffers(100);
+    const buffers = new InFlightBudget(100);
     const signals = [...Array.from({ length: 10 }, () => red), other].map((fairnessKey) => {
       const reservation = buffers.reserve(fairnessKey, new AbortController().signal);
       reservation.resize(fairnessKey === red ? 10 : 30);

@@ -12,7 +12,7 @@ import { describe, expect, it } from "@jest/globals";
 import { fileDiscovery, type Sink } from "./discovery/discovery.ts";
 import { download } from "./http/download.ts";
 import { httpGet, type Get } from "./http/http-get.ts";
-import { Buffers } from "./scraping/memory.ts";
+import { InFlightBudget } from "./scraping/memory.ts";
 import { INTERVAL_MS, jobsOf, ONLY_MEMORY, respond, World, type StoredDelta } from "../test/world.ts";
 
 const ADDRESSES = Array.from({ length: 6 }, (_, index) => `host-${index}:6060`);
@@ -131,7 +131,7 @@ describe("a single scraper", () => {
   });
 
   it("gives up the largest profile in flight when memory is full", () => {
-    const buffers = new Buffers(100);
+    const buffers = new InFlightBudget(100);
     const [large, small] = [80, 30].map((size) => {
       const reservation = buffers.reserve({ tenant: "acme", group: "shop" }, new AbortController().signal);
       reservation.resize(size);

@@ -12,7 +12,7 @@ import type { JobConfig } from "./jobs/job-config.ts";
 import { scraperMetrics } from "./metrics.ts";
 import { messageOf, type Problem } from "./problem.ts";
 import { Job, type JobDeps } from "./scraping/job.ts";
-import { BaselineMemory, Buffers } from "./scraping/memory.ts";
+import { BaselineMemory, InFlightBudget } from "./scraping/memory.ts";
 import { Replicas, type ReplicasDeps } from "./scraping/replicas.ts";
 import { FairShares } from "./scraping/fair-shares.ts";
 import { listTargets } from "./scraping/target-list.ts";
@@ -60,7 +60,7 @@ export class Scraper implements AsyncDisposable {
       replicas: this.#replicas,
       isReplicated: deps.peers !== undefined,
       maxProfileBytes: settings.maxProfileBytes,
-      buffers: new Buffers(settings.maxBufferBytes),
+      buffers: new InFlightBudget(settings.maxBufferBytes),
       baselineMemory: new BaselineMemory(settings.maxBaselineBytes),
       targetShares: new FairShares(settings.maxTargets),
       scrapes: this.#scrapes,

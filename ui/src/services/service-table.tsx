@@ -1,7 +1,7 @@
 import { NO_PROFILES } from "@hearth/analysis";
 import type { ChangeEvent, Release } from "@hearth/findings";
 import { kindOf } from "@hearth/findings/checked-types";
-import { spanOf } from "@hearth/findings/ranking";
+import { longestActiveMs } from "@hearth/findings/ranking";
 import { isCodeChange } from "@hearth/findings/verdicts";
 import {
   describeCoincidence,
@@ -63,7 +63,7 @@ export function ServiceTable({
   readonly rows: readonly ServiceRow[];
 }): VNode {
   const { type, range } = overview;
-  const spanMs = spanOf(overview.rows);
+  const spanMs = longestActiveMs(overview.rows);
   const [maxRows, setMaxRows] = useState(INITIAL_ROWS);
   const isPhone = useIsPhone();
   const period = formatDuration(range.toMs - range.fromMs);

@@ -68,7 +68,7 @@ export const run = defineCommand<Flags>({
       range: new Sources(flags, context).range(),
       type: flags.type,
       functionName: flags.function,
-      isExact: flags.exact ?? false,
+      hasFullNames: flags.exact ?? false,
       id: flags.id ?? "",
       metricName: flags.metric,
       groupBy: flags.by ?? [],

@@ -1,4 +1,11 @@
-export { joinRuns, limitGaps, PAUSE_MS, recordedMs, type Recording, type Run } from "./runs.ts";
+export {
+  joinPeriods,
+  limitGaps,
+  PAUSE_MS,
+  recordedMs,
+  type Recording,
+  type RecordedPeriod,
+} from "./recorded-periods.ts";
 export {
   addTally,
   emptyTally,

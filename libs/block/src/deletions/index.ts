@@ -17,4 +17,4 @@ export {
   type ProfileExtent,
   tenantDeletedMs,
 } from "./data-deletion.ts";
-export { deletedSpans, type DeletedSpans, type SeriesDeletion } from "./deleted-spans.ts";
+export { deletedRanges, type DeletedRanges, type SeriesDeletion } from "./deleted-ranges.ts";

@@ -19,7 +19,7 @@ import { isShortLived } from "../block-kind.ts";
 import type { DatasetMeta } from "../block-meta.ts";
 import type { OpenDataset } from "../block-writer.ts";
 import { coversLabels, type CompiledDeletion } from "../deletions/data-deletion.ts";
-import { deletedSpans } from "../deletions/deleted-spans.ts";
+import { deletedRanges } from "../deletions/deleted-ranges.ts";
 import { depthFirst, renumbered } from "../depth-first.ts";
 import { MergeVerifier } from "./merge-verifier.ts";
 import type { MergePlan } from "./plan-merge.ts";
@@ -196,7 +196,7 @@ export function deletedRows(
     (deletion) => deletion.tenant === tenant && minTimeMs < deletion.endMs && maxTimeMs >= deletion.startMs,
   );
   if (touching.length === 0) return undefined;
-  const spans = deletedSpans(
+  const ranges = deletedRanges(
     series.length,
     touching.map(({ matchers, startMs, endMs }) => ({
       series: series.flatMap(({ labels }, number) => (coversLabels(matchers, labels) ? [number] : [])),
@@ -204,11 +204,11 @@ export function deletedRows(
       endMs,
     })),
   );
-  if (!spans) return undefined;
+  if (!ranges) return undefined;
   const isExcluded = new Uint8Array(rows.count);
   let count = 0;
   for (let row = 0; row < rows.count; row++) {
-    if (!spans.isDeleted(rows.series[row]!, rows.timeMs[row]!)) continue;
+    if (!ranges.isDeleted(rows.series[row]!, rows.timeMs[row]!)) continue;
     isExcluded[row] = 1;
     count++;
   }

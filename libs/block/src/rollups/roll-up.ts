@@ -23,7 +23,13 @@ import {
   retainedCountsOf,
 } from "../subsamples/write-subsamples.ts";
 import { RetainedSampleList, sequence } from "../subsamples/retained-samples.ts";
-import { type BuiltSums, isProgramLabel, measureRows, RowSummer, typedRows } from "../sums/summed-rows.ts";
+import {
+  type BuiltSums,
+  isWorkloadOrVersionLabel,
+  measureRows,
+  RowSummer,
+  typedRows,
+} from "../sums/summed-rows.ts";
 import { encodeSummedRows, type SummedKind } from "../sums/summed-section.ts";
 import {
   readSourceSamples,
@@ -206,7 +212,7 @@ class ServiceRollup {
       const hours = new RowSummer(HOUR_MS, names.slice(0, droppedCount));
       const minutes = new RowSummer(
         MINUTE_MS,
-        names.filter((name, i) => i < droppedCount || !isProgramLabel(name)),
+        names.filter((name, i) => i < droppedCount || !isWorkloadOrVersionLabel(name)),
       );
       const result = await this.#attempt({ hours, minutes }, samplingIntervals);
       if (result === "too many rows") droppedCount++;

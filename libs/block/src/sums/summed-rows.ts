@@ -65,8 +65,11 @@ interface Sum {
   ownProfiles: number;
 }
 
-/** Tells whether sums per minute keep a label even if it varies: the list of services needs it. */
-export function isProgramLabel(name: string): boolean {
+/**
+ * Tells whether sums per minute keep a label even if it varies: the list of services needs it. Most
+ * internal labels (`__…`) are kept too.
+ */
+export function isWorkloadOrVersionLabel(name: string): boolean {
   if (name.startsWith("__")) return name !== "__session_id__";
   return WORKLOAD_LABELS.includes(name) || VERSION_LABELS.includes(name);
 }

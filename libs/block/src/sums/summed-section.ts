@@ -15,7 +15,7 @@ import {
   type BuiltSums,
   DURATION_BUCKET_MS,
   emptyColumns,
-  isProgramLabel,
+  isWorkloadOrVersionLabel,
   measureRows,
   RowSummer,
   typedRows,
@@ -89,7 +89,7 @@ export function encodeMinutes({ series, rows }: ProfileRows, kind: BlockKind): E
   const varying = index.columns.filter(({ values, valueOf }) => values.length > 1 || valueOf.includes(0));
   const summer = new RowSummer(
     MINUTE_MS,
-    varying.map(({ name }) => name).filter((name) => !isProgramLabel(name)),
+    varying.map(({ name }) => name).filter((name) => !isWorkloadOrVersionLabel(name)),
   );
   summer.add(measureRows(dataset));
   const sums = summer.build();

@@ -13,7 +13,7 @@ import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../ch
 import { MAX_ROLLOUT_MS, type Rollout, type VersionRun } from "../changes/releases.ts";
 import { lengthOf, longestPauseMs, type TimeSpan } from "../sides/profiled-time.ts";
 import { MIN_SHARE_SHIFT, MIN_SIDE_MS } from "../thresholds.ts";
-import { planRelease, planStep, rolloutStagesOf, type Step } from "./plan-comparisons.ts";
+import { planRelease, planStep, rolloutStagesOf, type StepChange } from "./plan-comparisons.ts";
 import { isCodeChange, isRegression, isUndecided } from "../verdicts.ts";
 import type { CheckPlanner, ComparisonPlan } from "./check-planner.ts";
 import {
@@ -247,8 +247,8 @@ function stepCandidates(
   totals: readonly ChangeEvent[],
 ): Candidate[] {
   const { history, toleranceMs } = planner;
-  const found: { step: Step; steps: ChangeEvent[] }[] = [];
-  const add = (step: Step): ChangeEvent[] => {
+  const found: { step: StepChange; steps: ChangeEvent[] }[] = [];
+  const add = (step: StepChange): ChangeEvent[] => {
     const known = found.find(
       (each) =>
         step.beforeEndMs < each.step.afterStartMs + toleranceMs &&
@@ -258,7 +258,7 @@ function stepCandidates(
     found.push({ step, steps: [] });
     return found.at(-1)!.steps;
   };
-  const isInView = ({ beforeEndMs, afterStartMs }: Step): boolean =>
+  const isInView = ({ beforeEndMs, afterStartMs }: StepChange): boolean =>
     beforeEndMs > history.grid.startMs && afterStartMs < history.endMs;
   const kept = planner.records
     .filter((record) => "finding" in record)

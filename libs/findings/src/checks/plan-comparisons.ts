@@ -17,7 +17,7 @@ import type { ChangePoint, Side } from "./check.ts";
 import { earliestMs, recordedMs, type ServiceHistory, sideOf, usageOf } from "./service-history.ts";
 
 /** A change that came without a release. Its transition lies between the two sides. */
-export interface Step extends Omit<ChangePoint, "isRise"> {
+export interface StepChange extends Omit<ChangePoint, "isRise"> {
   /** The version that ran on both sides. It is absent if the mix of versions changed. */
   readonly version: string | undefined;
 }
@@ -86,7 +86,7 @@ export function planRelease(
 /** Plans the comparison of the times before and after a step, within one version if possible. */
 export function planStep(
   history: ServiceHistory,
-  step: Step,
+  step: StepChange,
   changePoints: readonly ChangePoint[],
 ): ComparisonPlan | TooEarly {
   const { version, timeMs } = step;

@@ -151,7 +151,7 @@ export function planReplacement(
  * @param plan - the intended change.
  * @returns the plan for the no-op entry, or `done` if `plan` leaves the voters unchanged.
  */
-export function planProof({ membership }: LeaderFacts, plan: ChangePlan): ChangePlan {
+export function planLivenessCheck({ membership }: LeaderFacts, plan: ChangePlan): ChangePlan {
   if (plan.type !== "change") return plan;
   const { voters, learners } = membership;
   const isSame =
@@ -163,7 +163,7 @@ export function planProof({ membership }: LeaderFacts, plan: ChangePlan): Change
  * Returns a copy of `facts` in which a peer counts as active only if it has acknowledged the entry
  * at `index`.
  */
-export function provenBy(facts: LeaderFacts, index: number): LeaderFacts {
+export function withLivenessAt(facts: LeaderFacts, index: number): LeaderFacts {
   const peers = facts.peers.map((peer) => ({
     ...peer,
     isActive: peer.isActive && peer.matchIndex >= index,

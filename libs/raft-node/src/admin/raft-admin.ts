@@ -21,8 +21,8 @@ import {
   planRemoval,
   planReplacement,
   type ChangePlan,
-  planProof,
-  provenBy,
+  planLivenessCheck,
+  withLivenessAt,
   planDemotion,
   planPromotionToLeader,
   type TransferPlan,
@@ -164,10 +164,14 @@ export class RaftAdmin {
     signal: AbortSignal,
   ): Promise<void> {
     // Before the voters change, a log entry that changes nothing proves which of them are alive.
-    const proof = await this.#startChange(currentTerm, (facts) => planProof(facts, planFrom(facts)), signal);
-    const proven = (facts: LeaderFacts): LeaderFacts =>
-      proof.type === "started" ? provenBy(facts, proof.index) : facts;
-    const change = await this.#startChange(currentTerm, (facts) => planFrom(proven(facts)), signal);
+    const check = await this.#startChange(
+      currentTerm,
+      (facts) => planLivenessCheck(facts, planFrom(facts)),
+      signal,
+    );
+    const withLiveness = (facts: LeaderFacts): LeaderFacts =>
+      check.type === "started" ? withLivenessAt(facts, check.index) : facts;
+    const change = await this.#startChange(currentTerm, (facts) => planFrom(withLiveness(facts)), signal);
     if (change.type === "done") return;
     const { node, index, target } = change;
     const { voters, learners } = target;

@@ -14,7 +14,7 @@ import {
   serverInterceptors,
   tenantsKey,
   undiciTransport,
-  writtenResponse,
+  preEncodedResponse,
 } from "@hearth/rpc";
 import { callerTransport, defaultPoolSettings, parseTarget, ServicePool } from "@hearth/rpc/clients";
 import { systemClock, systemRandom } from "@hearth/runtime";
@@ -32,7 +32,7 @@ const querier = implement(QuerierService, {
   labelNames: async (_, context) => ({ names: await handler(context) }),
   // These bytes encode one name, "x".
   labelValues: (_, { values }) =>
-    writtenResponse(
+    preEncodedResponse(
       QuerierService.method.labelValues.output,
       { responseForm: values.get(responseFormKey) },
       async () => Uint8Array.of(10, 1, 120),

@@ -47,7 +47,7 @@ export interface SessionTask {
 }
 
 /** The dependencies shared by all handlers. */
-export interface Findings extends TenantStoreDeps {
+export interface FindingsDeps extends TenantStoreDeps {
   readonly settings: FindingsSettings;
   readonly checks: CheckRunner;
   readonly store: StoredFindings;
@@ -75,7 +75,7 @@ interface LoadedResults {
  */
 export class CheckSession {
   completedCount = 0;
-  readonly #findings: Findings;
+  readonly #findings: FindingsDeps;
   readonly #call: FindingsCall;
   readonly #loaded: LoadedResults;
   readonly #ownCode: string;
@@ -93,7 +93,7 @@ export class CheckSession {
    * @param matchers - the matchers that narrow down a service's series.
    */
   static async open(
-    findings: Findings,
+    findings: FindingsDeps,
     matchers: readonly string[],
     call: FindingsCall,
   ): Promise<CheckSession> {
@@ -126,7 +126,7 @@ export class CheckSession {
     );
   }
 
-  private constructor(findings: Findings, loaded: LoadedResults, call: FindingsCall) {
+  private constructor(findings: FindingsDeps, loaded: LoadedResults, call: FindingsCall) {
     this.#findings = findings;
     this.#call = call;
     this.#loaded = loaded;

@@ -3,13 +3,13 @@ import type { Acceptance } from "@hearth/findings";
 import type { FindingsCall, ReleaseKey } from "@hearth/findings/service-contract";
 import { onlyTenant } from "@hearth/tenancy";
 
-import type { Findings } from "../checks/check-session.ts";
+import type { FindingsDeps } from "../checks/check-session.ts";
 
 const MAX_LENGTHS = { service_name: 2048, version: 2048, note: 500 };
 
 /** Records an acceptance: a user's statement that the higher cost of a release is intended. */
 export async function acceptRelease(
-  { acceptances }: Findings,
+  { acceptances }: FindingsDeps,
   request: ReleaseKey & { readonly note: string },
   { tenants, callerName, signal }: FindingsCall,
 ): Promise<Acceptance> {
@@ -21,7 +21,7 @@ export async function acceptRelease(
 
 /** Removes the acceptance of a release, and returns whether it had one. */
 export async function undoAcceptance(
-  { acceptances }: Findings,
+  { acceptances }: FindingsDeps,
   release: ReleaseKey,
   call: FindingsCall,
 ): Promise<boolean> {
@@ -30,7 +30,7 @@ export async function undoAcceptance(
 
 /** Lists the acceptances of one tenant, newest first. */
 export async function listAcceptances(
-  { acceptances }: Findings,
+  { acceptances }: FindingsDeps,
   call: FindingsCall,
 ): Promise<readonly Acceptance[]> {
   return acceptances.list(onlyTenant(call.tenants), call.signal);

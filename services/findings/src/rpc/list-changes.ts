@@ -2,7 +2,7 @@ import type { ChangesRequest, FindingsCall } from "@hearth/findings/service-cont
 import { type Encoding, throwIfAborted } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
-import { CheckSession, type Findings } from "../checks/check-session.ts";
+import { CheckSession, type FindingsDeps } from "../checks/check-session.ts";
 
 /**
  * A query about at most this many services is "focused": it waits for their regression checks until
@@ -18,7 +18,7 @@ const FLEET_SCANS = { scanIntervalMs: 125 * MINUTE_MS, versionedScanIntervalMs: 
 
 /** Returns the encoded response of `ListChanges`, after running the checks that it has time for. */
 export async function listChanges(
-  findings: Findings,
+  findings: FindingsDeps,
   request: ChangesRequest,
   format: Encoding,
   call: FindingsCall,

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import type { FindingsCall, StoredRegression } from "@hearth/findings/service-contract";
 
-import type { Findings } from "../checks/check-session.ts";
+import type { FindingsDeps } from "../checks/check-session.ts";
 
 const MAX_TENANTS = 20;
 
@@ -10,7 +10,7 @@ const MAX_TENANTS = 20;
  * releases whose higher cost a user has accepted.
  */
 export async function listFindings(
-  { store, acceptances }: Findings,
+  { store, acceptances }: FindingsDeps,
   call: FindingsCall,
 ): Promise<StoredRegression[]> {
   if (call.tenants.length > MAX_TENANTS) {

@@ -9,7 +9,7 @@ import type {
 import { mapAhead } from "@hearth/runtime";
 
 import { CHECKS_PER_TENANT } from "../checks/check-runner.ts";
-import { CheckSession, type Findings, type SessionTask } from "../checks/check-session.ts";
+import { CheckSession, type FindingsDeps, type SessionTask } from "../checks/check-session.ts";
 import { dueServices, RUNNING_MS, withRunningVersions } from "../checks/detection-schedule.ts";
 
 /**
@@ -36,7 +36,7 @@ const NO_CHECKS: CheckCounts = { completedChecks: 0, pendingChecks: 0, failedChe
  * up to date.
  */
 export async function refreshFindings(
-  findings: Findings,
+  findings: FindingsDeps,
   request: RefreshRequest,
   call: FindingsCall,
 ): Promise<CheckCounts> {
@@ -61,7 +61,7 @@ export async function refreshFindings(
 }
 
 async function refreshAll(
-  findings: Findings,
+  findings: FindingsDeps,
   { query, timeMs }: Refresh,
   call: FindingsCall,
 ): Promise<CheckCounts> {
@@ -74,7 +74,7 @@ async function refreshAll(
 }
 
 async function refreshScheduled(
-  findings: Findings,
+  findings: FindingsDeps,
   { profileTypeId, query, maxAgeMs, timeMs }: Refresh,
   call: FindingsCall,
 ): Promise<CheckCounts> {
@@ -119,7 +119,7 @@ async function refreshScheduled(
   });
 }
 
-async function openSession(findings: Findings, call: FindingsCall): Promise<CheckSession> {
+async function openSession(findings: FindingsDeps, call: FindingsCall): Promise<CheckSession> {
   const session = await CheckSession.open(findings, [], call);
   if (session.isStored) return session;
   throw new UnavailableError("the stored findings cannot be read from the bucket; try again later");

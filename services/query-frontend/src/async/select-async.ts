@@ -7,7 +7,7 @@ import {
   type SelectMergeStacktracesRequest,
   SelectMergeStacktracesResponseSchema as ResponseSchema,
 } from "@hearth/proto/querier/v1";
-import { writtenResponse } from "@hearth/rpc";
+import { preEncodedResponse } from "@hearth/rpc";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
@@ -54,7 +54,7 @@ export function selectWithAsync(queries: AsyncQueries | undefined): typeof selec
     const result = await queries.poll(id, call);
     if (!result) return inProgress(id);
     if (result.warning !== "") call.warnings.add(result.warning);
-    return writtenResponse(ResponseSchema, call, async (format) =>
+    return preEncodedResponse(ResponseSchema, call, async (format) =>
       format === "binary" ? result.response : frontend.merger.run("stacktracesJson", result.response, call),
     );
   };

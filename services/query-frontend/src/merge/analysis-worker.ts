@@ -10,7 +10,7 @@ import {
   chooseSidesOf,
   detectChanges,
   type DetectionTask,
-  hashVersions,
+  hashLabelSetsByService,
   measurePair,
   scanAggregates,
 } from "./findings/findings-responses.ts";
@@ -35,7 +35,7 @@ export const detect = workerTask(({ task, maxBytes }: { task: DetectionTask; max
   return transferring(result, [result.response.buffer]);
 });
 
-export const versions = workerTask(hashVersions);
+export const versions = workerTask(hashLabelSetsByService);
 
 export const overlaps = workerTask(({ ebpf, preferred }: Record<"ebpf" | "preferred", Uint8Array[]>) =>
   findOverlaps({ ebpf: ebpf.flatMap(decodeRecordings), preferred: preferred.flatMap(decodeRecordings) }),

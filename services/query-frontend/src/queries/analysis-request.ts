@@ -4,7 +4,7 @@ import type { AnalysisOptions } from "@hearth/analysis";
 import { InvalidArgumentError } from "@hearth/errors";
 import { allowedMaxNodes } from "@hearth/limits";
 import { AnalysisOptionsSchema, type SampleFilter } from "@hearth/proto/hearth/v1";
-import { writtenResponse } from "@hearth/rpc";
+import { preEncodedResponse } from "@hearth/rpc";
 
 import type { AnalysisTask } from "../merge/analysis-task.ts";
 import type { Proration } from "../plan/query-scope.ts";
@@ -76,6 +76,6 @@ export function analysisQuery<Input extends DescMessage, Output extends DescMess
   return async (frontend, request, call) => {
     frontend.merger.warmUpAnalysis();
     const task = { ...(await fetchTask(frontend, request, call)), estimate: call.clientQuery?.estimate };
-    return writtenResponse(output, call, (format) => frontend.merger.analysis(task, format, call));
+    return preEncodedResponse(output, call, (format) => frontend.merger.analysis(task, format, call));
   };
 }

@@ -14,7 +14,7 @@ export interface Reservation extends Disposable {
  * Bounds the memory of profiles in flight. When it is full, we evict the largest profile of whoever
  * uses the most, so that targets which send a lot slowly cannot starve the others.
  */
-export class Buffers {
+export class InFlightBudget {
   readonly #bytes: FairShares<(error: ScrapeError) => void>;
 
   constructor(maxBytes: number) {

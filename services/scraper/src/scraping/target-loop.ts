@@ -28,7 +28,7 @@ import type { ScraperMetrics } from "../metrics.ts";
 import { messageOf, type Problem, ScrapeError } from "../problem.ts";
 import type { Target } from "../targets/target.ts";
 import type { FairnessKey } from "./fair-shares.ts";
-import type { BaselineMemory, Buffers, Reservation } from "./memory.ts";
+import type { BaselineMemory, InFlightBudget, Reservation } from "./memory.ts";
 import type { Replicas } from "./replicas.ts";
 import { nextIntervalStartMs, recordingSeconds } from "./schedule.ts";
 
@@ -47,7 +47,7 @@ export interface LoopDeps {
   /** Whether other replicas may exist. */
   readonly isReplicated: boolean;
   readonly maxProfileBytes: number;
-  readonly buffers: Buffers;
+  readonly buffers: InFlightBudget;
   readonly baselineMemory: BaselineMemory;
   /** Runs the scrapes. A downloaded profile is stored even if its target goes away. */
   readonly scrapes: Pick<TaskGroup, "spawn">;

@@ -3,7 +3,7 @@ import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
 import { ResourceExhaustedError } from "@hearth/errors";
 import { allowedMaxNodes, type QueryLimits } from "@hearth/limits";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
-import { responseFormKey, singleTenant, writtenResponse } from "@hearth/rpc";
+import { responseFormKey, singleTenant, preEncodedResponse } from "@hearth/rpc";
 import { type Clock, deadline, KeyedSemaphore, TokenBuckets } from "@hearth/runtime";
 import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-store";
 import type { WorkerPool } from "@hearth/worker-pool";
@@ -37,7 +37,7 @@ export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<type
     const tenant = singleTenant(context);
     const maxNodes = allowedMaxNodes(requestedNodes, deps.queryLimitsOf(tenant));
     using limit = deadline(TIMEOUT_MS, deps.clock, context.signal);
-    return await writtenResponse<(typeof AdHocProfileService.method)[Method]["output"]>(
+    return await preEncodedResponse<(typeof AdHocProfileService.method)[Method]["output"]>(
       AdHocProfileService.method[task.method].output,
       { responseForm: context.values.get(responseFormKey) },
       (format) => pool.run("draw", { ...task, maxNodes, format, maxResponseBytes }, [], limit.signal, tenant),

@@ -118,7 +118,7 @@ export class ChunkEvents {
   }
 
   #scan(handlerOf: (type: JfrType) => Handler | undefined): void {
-    this.#recording.corruption.contain(() => new EventScanner(this.#chunk, this.#types, handlerOf).scan());
+    this.#recording.corruption.tryRead(() => new EventScanner(this.#chunk, this.#types, handlerOf).scan());
   }
 
   #stateGetter(event: Struct, accepts: (state: string) => boolean): Getter<boolean> {

@@ -73,7 +73,7 @@ export class ConstantPools {
       reader.skipIntegers(2, 8); // start time and duration
       const delta = reader.long();
       reader.position++; // the kind of checkpoint
-      corruption.contain(() => this.#index(reader, end));
+      corruption.tryRead(() => this.#index(reader, end));
       offset = delta === 0 ? 0 : offset + delta;
     }
   }

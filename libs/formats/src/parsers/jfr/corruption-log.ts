@@ -14,7 +14,7 @@ export class CorruptionLog {
    *
    * @throws {FormatError} if the recording is corrupt in too many places.
    */
-  contain(read: () => void): void {
+  tryRead(read: () => void): void {
     try {
       read();
     } catch (error) {

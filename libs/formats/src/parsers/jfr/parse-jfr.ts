@@ -76,7 +76,7 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   let profileCount = 0;
   for (const group of inGroups(chunks)) {
     const profiles = new ChunkProfiles(group);
-    for (const chunk of group) context.corruption.contain(() => readChunk(chunk, profiles));
+    for (const chunk of group) context.corruption.tryRead(() => readChunk(chunk, profiles));
     const built = profiles.build(context.labels.sets);
     profileCount += built.length;
     yield* built;

@@ -6,7 +6,7 @@ import { knownSampleType } from "@hearth/labels/known-types";
 import type { IngestHints, PrepareInput } from "./prepare-input.ts";
 import { ProfileRejectedError } from "./prepared-profile.ts";
 import { sampleTypeNames } from "./sample-types.ts";
-import { NANOS_OF_1970 } from "./validate-profile.ts";
+import { END_OF_1970_UNIX_NANOS } from "./validate-profile.ts";
 
 /**
  * Adjusts pprof profiles that were sent to `/ingest`, filling in missing names and timestamps and
@@ -51,7 +51,7 @@ export function isDotnet(hints: IngestHints): boolean {
 
 /** Returns the profile's own timestamp if it is valid, or else the request's `from` parameter. */
 function timeOrFrom(timeNanos: bigint, hints: IngestHints): bigint {
-  return timeNanos >= 0n && timeNanos < NANOS_OF_1970 ? hints.fromNanos : timeNanos;
+  return timeNanos >= 0n && timeNanos < END_OF_1970_UNIX_NANOS ? hints.fromNanos : timeNanos;
 }
 
 /**

@@ -20,7 +20,7 @@ const NANOS_PER_MS = 1_000_000n;
  * The end of 1970, in Unix nanoseconds. If a profile is dated earlier than this, its timestamp is
  * either missing or in the wrong unit.
  */
-export const NANOS_OF_1970 = 365n * 86_400_000n * NANOS_PER_MS;
+export const END_OF_1970_UNIX_NANOS = 365n * 86_400_000n * NANOS_PER_MS;
 /** Maximum number of sample types, far more than any profiler measures at once. */
 const MAX_SAMPLE_TYPES = 1000;
 
@@ -100,7 +100,7 @@ export function checkTime(timeNanos: bigint, labels: Labels, window: TimeWindow)
     setting: isTooOld ? "-validation.reject-older-than" : "-validation.reject-newer-than",
     separator: ": ",
     remedy:
-      timeNanos < NANOS_OF_1970
+      timeNanos < END_OF_1970_UNIX_NANOS
         ? "send the time in nanoseconds"
         : "check the sender's clock or raise the limit",
   });

@@ -1,5 +1,5 @@
 import type { DatasetMeta } from "@hearth/block";
-import { deletedSpans, type CompiledDeletion, type DeletedSpans } from "@hearth/block/deletions";
+import { deletedRanges, type CompiledDeletion, type DeletedRanges } from "@hearth/block/deletions";
 import { selectSeries, type SeriesIndex } from "@hearth/labels";
 import type { RowColumns } from "@hearth/profile";
 
@@ -87,15 +87,15 @@ export function rowsServedBy(
   return selected.subarray(0, count);
 }
 
-/** Returns the deleted time spans of each series, or undefined if no deletion affects any. */
-export function deletedSpansOf(
+/** Returns the deleted time ranges of each series, or undefined if no deletion affects any. */
+export function deletedRangesOf(
   index: SeriesIndex,
   meta: DatasetMeta,
   deletions: readonly CompiledDeletion[],
-): DeletedSpans | undefined {
+): DeletedRanges | undefined {
   const touching = deletionsTouching(meta, deletions);
   if (touching.length === 0) return undefined;
-  return deletedSpans(
+  return deletedRanges(
     index.count,
     touching.map(({ matchers, startMs, endMs }) => ({
       series: selectSeries(index, matchers),
@@ -114,24 +114,24 @@ export function deletedSpansOf(
  */
 export async function visibleSeries(
   series: Uint32Array,
-  spans: DeletedSpans,
+  ranges: DeletedRanges,
   { minTimeMs, maxTimeMs }: DatasetMeta,
   loadRows: () => Promise<RowColumns>,
 ): Promise<Uint32Array> {
-  const left = series.filter((one) => !spans.isWholeDeleted(one, minTimeMs, maxTimeMs));
-  if (!left.some((one) => spans.concerns(one))) return left;
+  const left = series.filter((one) => !ranges.isWholeDeleted(one, minTimeMs, maxTimeMs));
+  if (!left.some((one) => ranges.concerns(one))) return left;
   const rows = await loadRows();
   const isVisible = new Set<number>();
   for (let row = 0; row < rows.count; row++) {
     const one = rows.series[row]!;
-    if (!isVisible.has(one) && !spans.isDeleted(one, rows.timeMs[row]!)) isVisible.add(one);
+    if (!isVisible.has(one) && !ranges.isDeleted(one, rows.timeMs[row]!)) isVisible.add(one);
   }
   return left.filter((one) => isVisible.has(one));
 }
 
 /** Returns the rows in `selected` that have not been deleted. */
-export function visibleRows(rows: RowColumns, selected: Uint32Array, spans: DeletedSpans): Uint32Array {
-  return selected.filter((row) => !spans.isDeleted(rows.series[row]!, rows.timeMs[row]!));
+export function visibleRows(rows: RowColumns, selected: Uint32Array, ranges: DeletedRanges): Uint32Array {
+  return selected.filter((row) => !ranges.isDeleted(rows.series[row]!, rows.timeMs[row]!));
 }
 
 /** Returns the deletions that may concern a dataset, as far as its metadata tells. */

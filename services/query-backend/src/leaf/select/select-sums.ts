@@ -6,7 +6,7 @@ import {
   type SummedKind,
   type SummedRows,
 } from "@hearth/block";
-import type { CompiledDeletion, DeletedSpans } from "@hearth/block/deletions";
+import type { CompiledDeletion, DeletedRanges } from "@hearth/block/deletions";
 import { withQueriedProfileNames, selectSeries } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { meanDurationMs, type RowColumns } from "@hearth/profile";
@@ -17,7 +17,7 @@ import type { DatasetSource } from "../fetch/dataset-source.ts";
 import { isFault } from "../fetch/known-faults.ts";
 import type { LeafQuery, LeafRequest } from "../leaf-request.ts";
 import type { Selection } from "../selection.ts";
-import { deletedSpansOf, deletionsTouching, rowsServedBy, selectRows } from "./select-rows.ts";
+import { deletedRangesOf, deletionsTouching, rowsServedBy, selectRows } from "./select-rows.ts";
 
 /** A rollup (a downsampled copy of blocks) lacks a needed detail, so the blocks must be read. */
 export class UnsuitableRollup extends Error {}
@@ -182,12 +182,12 @@ async function visibleSums(
     overlaps.some(({ matchers }) => matchers.some(({ name }) => droppedLabels?.includes(name)));
   const detailed = lacksLabels(sums) ? await rowsByInstance(source, signal) : sums;
   if (lacksLabels(detailed)) return undefined;
-  const spans = deletedSpansOf(detailed.index, source.meta, overlaps);
-  if (!spans) return { rows, selected };
+  const ranges = deletedRangesOf(detailed.index, source.meta, overlaps);
+  if (!ranges) return { rows, selected };
   const shareOf: ShareOf =
     detailed === sums
-      ? (row) => visibleShare(rows, row, spans)
-      : sharesFrom(detailed, spans, { sums, intervalMs: source.isRollup ? HOUR_MS : MINUTE_MS });
+      ? (row) => visibleShare(rows, row, ranges)
+      : sharesFrom(detailed, ranges, { sums, intervalMs: source.isRollup ? HOUR_MS : MINUTE_MS });
   // The totals are cached, so we change a copy. `low` holds their lowest 52 bits, which is enough
   // for the CPU time of one pod.
   const low = rows.total.low.slice();
@@ -206,26 +206,26 @@ async function rowsByInstance(source: DatasetSource, signal: AbortSignal): Promi
   return { index: await source.series(signal), rows: await source.rows(signal) };
 }
 
-function visibleShare(rows: RowColumns, row: number, spans: DeletedSpans): number {
+function visibleShare(rows: RowColumns, row: number, ranges: DeletedRanges): number {
   const series = rows.series[row]!;
-  if (!spans.concerns(series)) return 1;
+  if (!ranges.concerns(series)) return 1;
   const lastMs = rows.timeMs[row]!;
   const firstMs = rows.firstTimeMs?.[row] ?? lastMs;
-  if (firstMs === lastMs) return Number(!spans.isDeleted(series, lastMs));
-  if (spans.isWholeDeleted(series, firstMs, lastMs)) return 0;
+  if (firstMs === lastMs) return Number(!ranges.isDeleted(series, lastMs));
+  if (ranges.isWholeDeleted(series, firstMs, lastMs)) return 0;
   // Profiles are hidden by their timestamps, which we assume to be evenly spaced.
   const stepCount = Math.round((lastMs - firstMs) / Math.max(1000, meanDurationMs(rows, row)));
   const stepMs = stepCount && (lastMs - firstMs) / stepCount;
   let visibleCount = 0;
   for (let step = 0; step <= stepCount; step++)
-    visibleCount += Number(!spans.isDeleted(series, Math.round(lastMs - step * stepMs)));
+    visibleCount += Number(!ranges.isDeleted(series, Math.round(lastMs - step * stepMs)));
   return visibleCount / (stepCount + 1);
 }
 
 /** Sums by minute lack pod labels, so their visible share is taken from the `detailed` rows. */
 function sharesFrom(
   detailed: Rows,
-  spans: DeletedSpans,
+  ranges: DeletedRanges,
   { sums, intervalMs }: { sums: Rows; intervalMs: number },
 ): ShareOf {
   const [labelSets, keys] = [new LabelSetTable(), new PairInterner()];
@@ -234,7 +234,7 @@ function sharesFrom(
     Array.from(Array(index.count).keys(), labelSets.numberer(index, names));
   const [detailedGroups, summedGroups] = [groupsOf(detailed), groupsOf(sums)];
   const isConcerned = new Uint8Array(labelSets.count);
-  for (const [series, group] of detailedGroups.entries()) if (spans.concerns(series)) isConcerned[group] = 1;
+  for (const [series, group] of detailedGroups.entries()) if (ranges.concerns(series)) isConcerned[group] = 1;
   const keyOf = ({ rows }: Rows, groups: readonly number[], row: number): number | undefined => {
     const group = groups[rows.series[row]!]!;
     return isConcerned[group] ? keys.intern(group, (rows.timeMs[row]! / intervalMs) >>> 0) : undefined;
@@ -245,7 +245,7 @@ function sharesFrom(
     const key = keyOf(detailed, detailedGroups, part);
     if (key === undefined) continue;
     const interval = (intervals[key] ??= { all: 0, visible: 0, partial: [] });
-    const share = visibleShare(detailed.rows, part, spans);
+    const share = visibleShare(detailed.rows, part, ranges);
     interval.all += total.low[part]!;
     if (share === 1) interval.visible += total.low[part]!;
     else if (share > 0) interval.partial.push({ part, share });
@@ -259,7 +259,7 @@ function sharesFrom(
     const ms = sums.rows.timeMs[row]!;
     for (const { part, share } of interval.partial) {
       const isRunning = ms >= firstTimeMs![part]! && ms <= timeMs[part]!;
-      visible += total.low[part]! * (isRunning ? Number(!spans.isDeleted(series[part]!, ms)) : share);
+      visible += total.low[part]! * (isRunning ? Number(!ranges.isDeleted(series[part]!, ms)) : share);
     }
     return visible / interval.all;
   };

@@ -8,7 +8,7 @@ import type { DatasetResults, CacheLookup } from "./dataset-results.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { DatasetStacks } from "../stacks/dataset-stacks.ts";
 import {
-  deletedSpansOf,
+  deletedRangesOf,
   rowsServedBy,
   selectRows,
   visibleRows,
@@ -139,14 +139,14 @@ async function selectSingleRows(
   const stored = await source.series(signal);
   const index = withQueriedProfileNames(stored, request.matchers);
   const matching = selectSeries(index, request.matchers);
-  const spans = deletedSpansOf(stored, meta, request.deletions.get(block) ?? []);
+  const ranges = deletedRangesOf(stored, meta, request.deletions.get(block) ?? []);
   // Sums and subsamples need only the totals of rows. The other columns tell where all samples are.
   const hasSubstitute = request.downsampling?.maxSamplingInterval
     ? hasSection(meta, "subsamples")
     : !readsSamples(needs);
   const onlyTotals = needs.onlyTotals || (request.downsampling && hasSubstitute);
   const loadRows = (): Promise<RowColumns> => (onlyTotals ? source.totals(signal) : source.rows(signal));
-  const series = spans ? await visibleSeries(matching, spans, meta, loadRows) : matching;
+  const series = ranges ? await visibleSeries(matching, ranges, meta, loadRows) : matching;
   if (series.length === 0) return undefined;
   const resolutionMs = request.blocks[block]!.kind.resolutionMs ?? 0;
   const head = { block, service: meta.service, resolutionMs, index, series };
@@ -155,7 +155,7 @@ async function selectSingleRows(
 
   const rows = await loadRows();
   const inRange = rowsServedBy(rows, selectRows(rows, series, index.count, request), source, request);
-  return { ...head, rows, selected: spans ? visibleRows(rows, inRange, spans) : inRange };
+  return { ...head, rows, selected: ranges ? visibleRows(rows, inRange, ranges) : inRange };
 }
 
 async function choiceOf(

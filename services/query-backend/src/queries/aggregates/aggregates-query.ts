@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { isSampled, type ProfileSample } from "@hearth/analysis";
+import { isInSubset, type ProfileSubset } from "@hearth/analysis";
 import { InstanceGrouper, INSTANCE_GROUP_LABEL, WEIGHTED_GROUP } from "@hearth/analysis/aggregate-layout";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { ExactSums, LARGEST_HIGH, WORD } from "@hearth/columns";
@@ -41,9 +41,9 @@ export function aggregatesAccumulator(
 }
 
 /** Returns a filter that keeps only the rows in `sample`, a random subset of the profiles. */
-function sampler(sample: ProfileSample): Needs["chooseRows"] {
+function sampler(sample: ProfileSubset): Needs["chooseRows"] {
   return ({ timeMs, profileId }, selected) =>
-    selected.filter((row) => isSampled(sample, timeMs[row]!, profileId, 16 * row));
+    selected.filter((row) => isInSubset(sample, timeMs[row]!, profileId, 16 * row));
 }
 
 /** Keeps the rows whose midpoint is in the range, and those that cover most of a short range. */

@@ -169,15 +169,15 @@ class Presence {
 
   /** Returns a function that gives the times of a group, as pairs of start and end. */
   byGroup(): (group: number) => number[] {
-    const sourcesOf = new Map<number, Set<Span[]>>();
-    for (const source of Map.groupBy(this.#series.values(), ({ number }) =>
+    const instancesOf = new Map<number, Set<Span[]>>();
+    for (const instance of Map.groupBy(this.#series.values(), ({ number }) =>
       this.#shared.rootOf(number),
     ).values()) {
-      const spans = union(source.flatMap((series) => series.spans));
-      for (const { group } of source)
-        sourcesOf.set(group, (sourcesOf.get(group) ?? new Set<Span[]>()).add(spans));
+      const spans = union(instance.flatMap((series) => series.spans));
+      for (const { group } of instance)
+        instancesOf.set(group, (instancesOf.get(group) ?? new Set<Span[]>()).add(spans));
     }
-    return (group) => union([...(sourcesOf.get(group) ?? [])].flat()).flat();
+    return (group) => union([...(instancesOf.get(group) ?? [])].flat()).flat();
   }
 }
 

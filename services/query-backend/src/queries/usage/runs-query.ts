@@ -1,4 +1,4 @@
-import { joinRuns, limitGaps, PAUSE_MS, type Run } from "@hearth/analysis/usage";
+import { joinPeriods, limitGaps, PAUSE_MS, type RecordedPeriod } from "@hearth/analysis/usage";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { meanDurationMs, ProfileCounter, profilesInRow, type RowColumns } from "@hearth/profile";
 import type { UsageQuery } from "@hearth/proto/hearth/query/v1";
@@ -9,7 +9,7 @@ import { encodeUsage } from "./encode-usage.ts";
 /** The series that have the same values of the `groupBy` labels. */
 interface Group {
   total: number;
-  /** The recorded time spans of profiles that state a duration, and of summed rows in rollups. */
+  /** The recorded periods of profiles that state a duration, and of summed rows in rollups. */
   readonly runs: { startMs: number; endMs: number; share: number }[];
   /** The longest duration of a profile in `runs`. */
   intervalMs: number;
@@ -54,7 +54,7 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
         const durationMs = rows.durationNanos[row]! / 1e6 / profilesInRow(rows, row);
         if (isRollup || !resolutionMs) group.intervalMs = Math.max(group.intervalMs, durationMs);
         if (isRollup) addSum(group, rows, row);
-        else if (!resolutionMs && durationMs > 0) addRun(group, timeMs, timeMs + Math.ceil(durationMs));
+        else if (!resolutionMs && durationMs > 0) addPeriod(group, timeMs, timeMs + Math.ceil(durationMs));
         else if (!resolutionMs) group.bareTimestampsMs.add(timeMs);
         // Sample labels split the sum of the same profiles into several rows, and we count only the
         // first. `sums.add` returns the next unused number, `sumCount`, only for that row.
@@ -69,7 +69,7 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
       return 0;
     },
     report(limit) {
-      const runs = limitGaps(Array.from(groups.values(), runsOf), MAX_GAPS);
+      const runs = limitGaps(Array.from(groups.values(), periodsOf), MAX_GAPS);
       const recordings = Array.from(groups, ([number, { total, intervalMs }], i) => ({
         labels: Object.fromEntries(labelSets.labelsOf(number).map(({ name, value }) => [name, value])),
         total,
@@ -81,8 +81,8 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
   };
 }
 
-/** The rows of a series are in order of time, so most only extend the last run. */
-function addRun({ runs }: Group, startMs: number, endMs: number): void {
+/** The rows of a series are in order of time, so most only extend the last period. */
+function addPeriod({ runs }: Group, startMs: number, endMs: number): void {
   const last = runs.at(-1);
   if (last && startMs >= last.startMs && startMs <= last.endMs + PAUSE_MS)
     last.endMs = Math.max(last.endMs, endMs);
@@ -98,12 +98,12 @@ function addSum(group: Group, rows: RowColumns, row: number): void {
   const startMs = rows.firstTimeMs![row]!;
   const endMs = rows.timeMs[row]! + durationMs;
   const filledMs = durationMs * rows.summed!.setProfiles[row]!;
-  if (filledMs >= GAPLESS_SHARE * (endMs - startMs)) return addRun(group, startMs, endMs);
-  addRun(group, startMs, startMs + Math.ceil(filledMs / 2));
-  addRun(group, endMs - Math.ceil(filledMs / 2), endMs);
+  if (filledMs >= GAPLESS_SHARE * (endMs - startMs)) return addPeriod(group, startMs, endMs);
+  addPeriod(group, startMs, startMs + Math.ceil(filledMs / 2));
+  addPeriod(group, endMs - Math.ceil(filledMs / 2), endMs);
 }
 
-function runsOf(group: Group): Run[] {
+function periodsOf(group: Group): RecordedPeriod[] {
   const timesMs = new Float64Array(group.bareTimestampsMs).sort();
   let lengthMs = ASSUMED_DURATION_MS.min;
   const runs = Array.from(timesMs, (startMs, i) => {
@@ -113,10 +113,10 @@ function runsOf(group: Group): Run[] {
   });
   for (const [resolutionMs, filled] of group.buckets) {
     for (const [startMs, filledMs] of filled) {
-      // Shares are rounded, so that the buckets of a steady program join into one run.
+      // Shares are rounded, so that the buckets of a steady program join into one period.
       const share = Math.ceil((10 * filledMs) / resolutionMs) / 10;
       runs.push({ startMs, endMs: startMs + resolutionMs, share: share > 0.7 ? 1 : share });
     }
   }
-  return joinRuns(runs.concat(group.runs));
+  return joinPeriods(runs.concat(group.runs));
 }

@@ -151,7 +151,7 @@ function responseOf(
  * Returns a hash of each service's label sets, which does not depend on their order or on
  * duplicates.
  */
-export function hashVersions(reports: EncodedLabelSets): Map<string, string> {
+export function hashLabelSetsByService(reports: EncodedLabelSets): Map<string, string> {
   const byService = Map.groupBy(
     reportedLabelSets(reports),
     (labels) => labels.find(({ name }) => name === SERVICE_NAME_LABEL)?.value ?? "",

@@ -1,4 +1,10 @@
-import { joinRuns, limitGaps, recordedMs, type Recording, type Run } from "@hearth/analysis/usage";
+import {
+  joinPeriods,
+  limitGaps,
+  recordedMs,
+  type Recording,
+  type RecordedPeriod,
+} from "@hearth/analysis/usage";
 
 import { matchRecorders, type Recorder, recordersOf, WHERE_LABELS } from "./match-recorders.ts";
 
@@ -17,7 +23,9 @@ export interface Overlap {
   readonly endMs: number;
 }
 
-type Condition = Pick<Overlap, "preferredService" | "labels" | "except"> & { readonly times: readonly Run[] };
+type Condition = Pick<Overlap, "preferredService" | "labels" | "except"> & {
+  readonly times: readonly RecordedPeriod[];
+};
 
 /** An SDK starts a little after its process, and its last profile is often late or lost. */
 const MARGIN_MS = 30_000;
@@ -65,19 +73,20 @@ function coverOf(recorder: Recorder, sources: readonly Recorder[]) {
   const [firstMs, lastMs] = [runs[0]!.startMs, runs.at(-1)!.endMs];
   const parts = sources.flatMap((source) => {
     const marginMs = Math.max(MARGIN_MS, source.intervalMs);
-    // A run with `share < 1` stems from profiles that were summed per time bucket. Queries hide a
-    // bucket's eBPF profiles wholly or not at all, so we hide them if at least half is duplicated.
-    const fillsHalf = (run: Run): boolean =>
-      run.share === 1 || 2 * recordedMs([run], runs) >= recordedMs([{ ...run, share: 1 }], runs);
+    // A period with `share < 1` stems from profiles that were summed per time bucket. Queries hide
+    // a bucket's eBPF profiles wholly or not at all, so we hide them if at least half is
+    // duplicated.
+    const fillsHalf = (period: RecordedPeriod): boolean =>
+      period.share === 1 || 2 * recordedMs([period], runs) >= recordedMs([{ ...period, share: 1 }], runs);
     return source.runs
-      .filter((run) => run.startMs < lastMs && run.endMs > firstMs && fillsHalf(run))
+      .filter((period) => period.startMs < lastMs && period.endMs > firstMs && fillsHalf(period))
       .map(({ startMs, endMs }) => ({
         startMs: startMs - firstMs < marginMs ? firstMs : startMs,
         endMs: lastMs - endMs < marginMs ? lastMs : endMs,
         share: 1,
       }));
   });
-  const times = joinRuns(parts);
+  const times = joinPeriods(parts);
   const share = recordedMs(runs, times) / recordedMs(runs);
   return { ...recorder, times, share, preferredService: sources[0]?.serviceName ?? "" };
 }
@@ -86,11 +95,11 @@ function coverOf(recorder: Recorder, sources: readonly Recorder[]) {
 function conditionsFor(all: readonly ReturnType<typeof coverOf>[]): Condition[] {
   const names = [...new Set(all.flatMap(({ labels }) => Object.keys(labels)))];
   const name = WHERE_LABELS.find((each) => names.includes(each)) ?? "";
-  const follows = (pod: (typeof all)[number], times: readonly Run[]): boolean =>
+  const follows = (pod: (typeof all)[number], times: readonly RecordedPeriod[]): boolean =>
     recordedMs(pod.runs, times) === recordedMs(pod.runs, pod.times);
   // A block's per-minute sums have no labels for hosts or executables, so a condition uses such
   // labels only if they change what it selects.
-  const allTimes = joinRuns(all.flatMap((pod) => pod.times));
+  const allTimes = joinPeriods(all.flatMap((pod) => pod.times));
   const placeNames = all.every((pod) => follows(pod, allTimes))
     ? ["service_name"]
     : names.filter((each) => each !== name);
@@ -107,7 +116,7 @@ function conditionsFor(all: readonly ReturnType<typeof coverOf>[]): Condition[] 
           except: [],
         }));
     // Usually most pods are covered whenever any pod is, and one condition then selects them.
-    const times = joinRuns(pods.flatMap((pod) => pod.times));
+    const times = joinPeriods(pods.flatMap((pod) => pod.times));
     const { usual = [], others = [] } = Object.groupBy(pods, (pod) =>
       follows(pod, times) ? "usual" : "others",
     );

@@ -5,7 +5,7 @@
  * we match them by what their labels mean. An SDK never names its executable, and rarely its
  * container or namespace. Its language and its CPU time have to tell us the rest.
  */
-import { joinRuns, limitGaps, recordedMs, type Recording } from "@hearth/analysis/usage";
+import { joinPeriods, limitGaps, recordedMs, type Recording } from "@hearth/analysis/usage";
 import {
   CONTAINER_LABELS,
   firstValue,
@@ -15,7 +15,7 @@ import {
   POD_LABELS,
 } from "@hearth/labels/identity";
 
-/** A group of series from one profiler, with its CPU time and its recorded time spans (`runs`). */
+/** A group of series from one profiler, with its CPU time and its recorded periods (`runs`). */
 export interface Recorder extends Recording {
   readonly serviceName: string;
   readonly namespace: string;
@@ -142,7 +142,7 @@ function duplicatedBy(
     endMs: endMs + IDLE_MS,
     share: 1,
   }));
-  const wanted = totalDuring([source], { runs: joinRuns(watched) });
+  const wanted = totalDuring([source], { runs: joinPeriods(watched) });
   const factorOf = (total: number): number => Math.max(total / wanted, wanted / total);
   const programs = Array.from(Map.groupBy(candidates, programOf).values(), (own) => {
     const total = totalDuring(own, source);
@@ -198,7 +198,7 @@ function joinRecordings<Part extends Recording>(parts: readonly Part[]): Part {
     ...parts[0]!,
     total: parts.reduce((sum, { total }) => sum + total, 0),
     intervalMs: parts.reduce((longest, { intervalMs }) => Math.max(longest, intervalMs), 0),
-    runs: joinRuns(parts.flatMap(({ runs }) => runs)),
+    runs: joinPeriods(parts.flatMap(({ runs }) => runs)),
   };
 }
 

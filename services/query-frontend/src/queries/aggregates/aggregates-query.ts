@@ -1,6 +1,6 @@
 import type { PlanReader } from "../../execute/query-attempt.ts";
 import type { Query } from "../../execute/backend-calls.ts";
-import { mergeUsage, planSample, type ProfileSample } from "@hearth/analysis";
+import { mergeUsage, planSubset, type ProfileSubset } from "@hearth/analysis";
 import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { AggregatesReport } from "@hearth/proto/hearth/query/v1";
@@ -22,7 +22,7 @@ import type { QueryScope } from "../../plan/query-scope.ts";
  */
 export interface AggregateSelection extends SampleSelection {
   /** The random subset of the profiles to read, or undefined to read all. */
-  readonly sample: ProfileSample | undefined;
+  readonly sample: ProfileSubset | undefined;
   /**
    * The caller's query plan, if the result is to be estimated from stored subsets of the samples.
    */
@@ -84,11 +84,11 @@ export function fetchAggregateUsage(
  * @param filteredTotal - that total, if a filter selects only some samples. More profiles are read
  *   then, to make up for it.
  */
-export function sampleOf(
+export function chooseSubset(
   usage: UsageReports,
   { stepMs }: TimeBuckets,
   filteredTotal?: number,
-): { sample: ProfileSample | undefined; total: number } {
+): { sample: ProfileSubset | undefined; total: number } {
   const { groups, valueCount } = decodeUsage(usage);
   const whole = mergeUsage(groups, usage.grid);
   const total = filteredTotal ?? whole.total;
@@ -97,7 +97,7 @@ export function sampleOf(
     profileCount: whole.wholeCount,
     valueCount: valueCount * (total / (whole.total || 1)),
   };
-  return { sample: planSample(size, stepMs), total };
+  return { sample: planSubset(size, stepMs), total };
 }
 
 /**

@@ -25,7 +25,7 @@ import { oneStep } from "../usage/usage-query.ts";
 import {
   fetchAggregates,
   fetchAggregateUsage,
-  sampleOf,
+  chooseSubset,
   type AggregateSelection,
   type TimeBuckets,
   aggregateScopeOf,
@@ -86,14 +86,14 @@ export async function fetchComparison(
   );
   // Of a large side, the aggregates cover only a random subset of the profiles. The lists and
   // graphs then need a separate query of all profiles, `whole`.
-  const isLarge = usages.some((usage) => sampleOf(usage, buckets).sample);
+  const isLarge = usages.some((usage) => chooseSubset(usage, buckets).sample);
   const whole =
     options && isLarge
       ? await fetchReducedFunctions(frontend, { ...options, sides: [a, b] }, call)
       : undefined;
   const sides = [a, b].map((side, i) => ({
     ...side,
-    ...sampleOf(usages[i]!, buckets, side.selector && whole?.overview.totals[i]),
+    ...chooseSubset(usages[i]!, buckets, side.selector && whole?.overview.totals[i]),
   }));
   const aggregates = await fetchAggregates(frontend, sides, buckets, call);
   const [inputsA, inputsB] = sides.map(({ sample, total }, i) => ({
@@ -133,7 +133,7 @@ function fetchEstimates(
     if (!plans.some(({ isEstimate }) => isEstimate)) return undefined;
     const usages = await Promise.all(sides.map((side) => fetchAggregateUsage(frontend, side, call)));
     const planned = plans.map((plan, i): AggregateSelection => {
-      const maxSamplingInterval = sampleOf(usages[i]!, buckets).total / SMALL_SIDE_SAMPLES;
+      const maxSamplingInterval = chooseSubset(usages[i]!, buckets).total / SMALL_SIDE_SAMPLES;
       return {
         ...sides[i]!,
         sample: undefined,

@@ -6,7 +6,7 @@ import {
   ListChangesResponseSchema,
   ListFindingsResponseSchema,
 } from "@hearth/proto/hearth/v1";
-import { writtenResponse } from "@hearth/rpc";
+import { preEncodedResponse } from "@hearth/rpc";
 import { identityName } from "@hearth/tenancy";
 
 import type { Query } from "../../implement-queries.ts";
@@ -20,14 +20,14 @@ export const findingsHandlers: {
   readonly [Name in keyof QueryFrontend["findings"]]: Query<(typeof AnalysisService.method)[Name]>;
 } = {
   listChanges: (frontend, request, call) =>
-    writtenResponse(ListChangesResponseSchema, call, (format) =>
+    preEncodedResponse(ListChangesResponseSchema, call, (format) =>
       frontend.findings.listChanges(request, format, findingsCall(frontend, call)),
     ),
   async listFindings(frontend, _, call) {
     const regressions = await frontend.findings.listFindings(findingsCall(frontend, call));
     if (regressions.length === 0) return create(ListFindingsResponseSchema);
     const task = { type: "findings" as const, regressions, nowMs: frontend.clock.nowMs() };
-    return writtenResponse(ListFindingsResponseSchema, call, (format) =>
+    return preEncodedResponse(ListFindingsResponseSchema, call, (format) =>
       frontend.merger.analysis(task, format, call),
     );
   },

@@ -20,7 +20,7 @@ import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 
 import { fetchComparison } from "../aggregates/comparison-query.ts";
 import type { SampleSelection } from "../analysis-request.ts";
-import { fetchAggregates, fetchAggregateUsage, sampleOf } from "../aggregates/aggregates-query.ts";
+import { fetchAggregates, fetchAggregateUsage, chooseSubset } from "../aggregates/aggregates-query.ts";
 import { fetchLabelValues } from "../labels/label-queries.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
@@ -60,7 +60,7 @@ async function runScan(reader: Reader, scan: Scan): Promise<Scan> {
   const { side } = scan;
   const stepMs = isGauge(profileTypeId) ? aggregateStepMs(side.end - side.start, true) : SCAN_STEP_MS;
   const [selection, buckets] = [selectionOf(reader, side), { stepMs, maxStepMs: stepMs }];
-  const { sample } = sampleOf(await fetchAggregateUsage(frontend, selection, call), buckets);
+  const { sample } = chooseSubset(await fetchAggregateUsage(frontend, selection, call), buckets);
   const [aggregates] = await fetchAggregates(frontend, [{ ...selection, sample }], buckets, call);
   return frontend.merger.scan({ scan, aggregates: aggregates!, profileTypeId, prefixes }, call);
 }

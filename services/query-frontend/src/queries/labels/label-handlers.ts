@@ -15,7 +15,7 @@ import {
   LabelValuesRequestSchema,
   LabelValuesResponseSchema,
 } from "@hearth/proto/types/v1";
-import { writtenResponse } from "@hearth/rpc";
+import { preEncodedResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
 import { allowedRange, type QueryCall, type QueryFrontend } from "../../query-frontend.ts";
@@ -43,7 +43,7 @@ export async function labelNames(
   const matchers = labelMatchers(request.matchers, "parsing label selector: failed to parse label selector");
   const names = await fetchLabelNames(frontend, { range, matchers }, call);
   const onlyClassicNames = !call.acceptsUtf8LabelNames;
-  return writtenResponse(LabelNamesResponseSchema, call, (format) =>
+  return preEncodedResponse(LabelNamesResponseSchema, call, (format) =>
     frontend.merger.run("strings", { strings: names, onlyClassicNames, format }, call),
   );
 }
@@ -63,7 +63,7 @@ export async function labelValues(
     throw new InvalidArgumentError('name is required: the name of a label, such as "service_name"');
   const matchers = labelMatchers(request.matchers, "parsing label selector: failed to parse label selector");
   const values = await fetchLabelValues(frontend, { range, matchers, name: request.name }, call);
-  return writtenResponse(LabelValuesResponseSchema, call, (format) =>
+  return preEncodedResponse(LabelValuesResponseSchema, call, (format) =>
     frontend.merger.run("strings", { strings: values, onlyClassicNames: false, format }, call),
   );
 }
@@ -86,7 +86,7 @@ export async function series(
   if (matchers.length === 0 && (names === SERVICE_LIST || names === SERVICE_LIST_WITH_TYPE_LABELS)) {
     const withTypeLabels = names === SERVICE_LIST_WITH_TYPE_LABELS;
     const list = { range, labelNames: [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL], withTypeLabels };
-    return writtenResponse(SeriesResponseSchema, call, (format) =>
+    return preEncodedResponse(SeriesResponseSchema, call, (format) =>
       listDatasetLabels(frontend, list, format, call),
     );
   }
@@ -130,7 +130,7 @@ async function fromSeries(
   };
   const merge = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.run("labelSets", { reports, options, format }, call);
-  return writtenResponse(SeriesResponseSchema, call, merge);
+  return preEncodedResponse(SeriesResponseSchema, call, merge);
 }
 
 /**

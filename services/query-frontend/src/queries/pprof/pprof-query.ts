@@ -5,7 +5,7 @@ import { ProfileSchema } from "@hearth/proto/google/v1";
 import { type PprofQuerySchema, type SampleSelectorSchema, TreeView } from "@hearth/proto/hearth/query/v1";
 import type { SelectMergeProfileRequest } from "@hearth/proto/querier/v1";
 import type { GoPGO } from "@hearth/proto/types/v1";
-import { writtenResponse } from "@hearth/rpc";
+import { preEncodedResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
 import type { MergeCall } from "../../merge/merger.ts";
@@ -154,7 +154,7 @@ export async function selectMergeProfile(
     selector: sampleSelector(request),
     goPgo: request.stackTraceSelector?.goPgo,
   };
-  return writtenResponse(ProfileSchema, call, (format) => fetchPprof(frontend, query, format, call));
+  return preEncodedResponse(ProfileSchema, call, (format) => fetchPprof(frontend, query, format, call));
 }
 
 /** The number of graph nodes to draw if the request does not specify a limit. */

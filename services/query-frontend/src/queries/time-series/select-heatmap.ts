@@ -7,7 +7,7 @@ import {
   SelectHeatmapResponseSchema,
 } from "@hearth/proto/querier/v1";
 import { ExemplarType } from "@hearth/proto/types/v1";
-import { writtenResponse } from "@hearth/rpc";
+import { preEncodedResponse } from "@hearth/rpc";
 
 import { rowBounds } from "../../merge/time-series/heatmap-response.ts";
 import { TIME_SERIES_SECTIONS, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
@@ -58,7 +58,7 @@ export async function selectHeatmap(
     lowerBounds,
     limit: Number(request.limit ?? 0n),
   };
-  return writtenResponse(SelectHeatmapResponseSchema, call, (format) =>
+  return preEncodedResponse(SelectHeatmapResponseSchema, call, (format) =>
     frontend.merger.run("heatmap", { reports: cells, options, format }, call),
   );
 }

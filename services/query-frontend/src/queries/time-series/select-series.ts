@@ -5,7 +5,7 @@ import { isGauge } from "@hearth/labels/known-types";
 import { type GetGroupTotalsRequest, GetGroupTotalsResponseSchema } from "@hearth/proto/hearth/v1";
 import { type SelectSeriesRequest, SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
-import { writtenResponse } from "@hearth/rpc";
+import { preEncodedResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
 import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
@@ -49,24 +49,24 @@ export async function selectSeries(
       limit: Math.max(0, Number(request.limit ?? 0n)),
       // An instance that was busy for a few minutes can have the smallest total of all.
       ranksByPeak:
-        Boolean(call.wantsOwnCharts) && request.groupBy.some((name) => INSTANCE_LABELS.includes(name)),
+        Boolean(call.wantsMeanPerInstance) && request.groupBy.some((name) => INSTANCE_LABELS.includes(name)),
       maxReported: 0,
     },
     call,
   );
   const merge = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.run("timeSeries", { ...series, format }, call);
-  return writtenResponse(SelectSeriesResponseSchema, call, merge);
+  return preEncodedResponse(SelectSeriesResponseSchema, call, merge);
 }
 
 /** Chooses how to combine profiles if the client names no aggregation, as Grafana does. */
 function defaultMethod(
   typeId: string,
   seriesAsPyroscope: boolean,
-  { wantsOwnCharts }: QueryCall,
+  { wantsMeanPerInstance }: QueryCall,
 ): Pick<TimeSeriesQuery, "aggregation" | "spreads"> {
-  if (seriesAsPyroscope && !wantsOwnCharts) return { aggregation: "sum" };
-  const ofGauges = wantsOwnCharts ? "perInstance" : "allInstances";
+  if (seriesAsPyroscope && !wantsMeanPerInstance) return { aggregation: "sum" };
+  const ofGauges = wantsMeanPerInstance ? "perInstance" : "allInstances";
   return { aggregation: isGauge(typeId) ? ofGauges : "sum", spreads: true };
 }
 
@@ -124,7 +124,7 @@ export async function getGroupTotals(
     maxGroups: request.maxGroups,
     isProvisional: call.warnings.lacksNewestProfiles,
   };
-  return writtenResponse(GetGroupTotalsResponseSchema, call, (format) =>
+  return preEncodedResponse(GetGroupTotalsResponseSchema, call, (format) =>
     frontend.merger.run("groupTotals", { ...parts, format }, call),
   );
 }

@@ -13,7 +13,7 @@ import {
   SelectMergeStacktracesRequestSchema,
   type SelectMergeStacktracesResponseSchema,
 } from "@hearth/proto/querier/v1";
-import { writtenResponse } from "@hearth/rpc";
+import { preEncodedResponse } from "@hearth/rpc";
 import { type Clock, type Encoding, TimeSlicer } from "@hearth/runtime";
 
 import { allowedRange, type QueryCall, type QueryFrontend } from "../../query-frontend.ts";
@@ -70,7 +70,7 @@ export async function selectStacks(
     return treeResponse(tree, call, frontend.clock);
   }
   const draw = (format: Encoding): Promise<Uint8Array> => fetchFlameGraph(frontend, query, format, call);
-  return { flamegraph: await writtenResponse(FlameGraphSchema, call, draw, FLAME_GRAPH_WRAPPER) };
+  return { flamegraph: await preEncodedResponse(FlameGraphSchema, call, draw, FLAME_GRAPH_WRAPPER) };
 }
 
 /**
@@ -109,7 +109,7 @@ async function profileResponse(
     selector: sampleSelector(request),
     goPgo: request.stackTraceSelector?.goPgo,
   };
-  const profile = await writtenResponse(
+  const profile = await preEncodedResponse(
     ProfileSchema,
     call,
     (format) => fetchPprof(frontend, query, format, call),
@@ -166,7 +166,7 @@ export async function diff(
   const trees = await fetchDiffTrees(frontend, { sides, maxNodes }, call);
   const draw = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.run("diff", { ...trees, maxNodes, format }, call);
-  return { flamegraph: await writtenResponse(FlameGraphDiffSchema, call, draw, FLAME_GRAPH_WRAPPER) };
+  return { flamegraph: await preEncodedResponse(FlameGraphDiffSchema, call, draw, FLAME_GRAPH_WRAPPER) };
 }
 
 /** Stands for a side whose time range is older than the lookback limit. */

@@ -1142,7 +1142,7 @@ export const AggregatesQuerySchema: GenMessage<AggregatesQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 22);
 
 /**
- * See `ProfileSample` in `@hearth/analysis`.
+ * See `ProfileSubset` in `@hearth/analysis`.
  *
  * @generated from message hearth.query.v1.ProfileSample
  */

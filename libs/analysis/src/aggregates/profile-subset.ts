@@ -1,7 +1,7 @@
 /*
  * Beyond some hundred thousand samples, the noise between identical runs decides what a comparison
  * can show, not the number of samples. So a large selection is evaluated from a random subset of
- * its profiles, a {@link ProfileSample}. Whether a profile is chosen follows from its time and ID
+ * its profiles, a {@link ProfileSubset}. Whether a profile is chosen follows from its time and ID
  * alone, so the choice doesn't depend on blocks or backends. The chosen profiles lie in a few
  * windows of time, so that most pages of a block are never read.
  */
@@ -10,7 +10,7 @@ import { stableMix } from "@hearth/symbols";
 /**
  * Each period has one window at a pseudorandom place. Of the window's profiles, `share` are chosen.
  */
-export interface ProfileSample {
+export interface ProfileSubset {
   readonly periodMs: number;
   readonly windowMs: number;
   readonly share: number;
@@ -36,7 +36,7 @@ const MIN_SAMPLED_PROFILES = 128;
 const WINDOWS_PER_BUCKET = 4;
 
 /** Returns undefined if a selection is so small that leaving out profiles would gain little. */
-export function planSample(size: SelectionSize, bucketMs: number): ProfileSample | undefined {
+export function planSubset(size: SelectionSize, bucketMs: number): ProfileSubset | undefined {
   const rate = Math.max(SAMPLED_VALUES / size.valueCount, MIN_SAMPLED_PROFILES / size.profileCount);
   if (rate > 1 / 2) return undefined;
   const periodMs = bucketMs / WINDOWS_PER_BUCKET;
@@ -46,9 +46,9 @@ export function planSample(size: SelectionSize, bucketMs: number): ProfileSample
   return { periodMs, windowMs, share: (rate * periodMs) / windowMs };
 }
 
-/** Tells whether a sample has the profile of this time, whose 16-byte ID starts at `ids[at]`. */
-export function isSampled(sample: ProfileSample, timeMs: number, ids: Uint8Array, at: number): boolean {
-  const { periodMs, windowMs, share } = sample;
+/** Tells whether a subset has the profile of this time, whose 16-byte ID starts at `ids[at]`. */
+export function isInSubset(subset: ProfileSubset, timeMs: number, ids: Uint8Array, at: number): boolean {
+  const { periodMs, windowMs, share } = subset;
   const period = Math.floor(timeMs / periodMs);
   // A window that would pass the end of its period continues at the start.
   if ((timeMs + fractionOf(stableMix(0, period)) * periodMs) % periodMs >= windowMs) return false;

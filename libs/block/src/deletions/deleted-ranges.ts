@@ -11,10 +11,9 @@ export interface SeriesDeletion {
 }
 
 /**
- * The deleted time ranges (spans, unrelated to tracing) of each series in a dataset, used to check
- * whether a row is deleted.
+ * The deleted time ranges of each series in a dataset, used to check whether a row is deleted.
  */
-export interface DeletedSpans {
+export interface DeletedRanges {
   /**
    * Returns whether the row with the given series and timestamp is deleted.
    *
@@ -31,27 +30,27 @@ export interface DeletedSpans {
  * Combines a dataset's deletions into one lookup structure. Returns undefined if no series ends up
  * with a deleted time range.
  */
-export function deletedSpans(
+export function deletedRanges(
   seriesCount: number,
   deletions: readonly SeriesDeletion[],
-): DeletedSpans | undefined {
+): DeletedRanges | undefined {
   const bySeries = new Map<number, [startMs: number, endMs: number][]>();
   for (const { series, startMs, endMs } of deletions) {
     if (startMs >= endMs) continue;
     for (const one of series) {
-      const spans = bySeries.get(one);
-      if (spans) spans.push([startMs, endMs]);
+      const ranges = bySeries.get(one);
+      if (ranges) ranges.push([startMs, endMs]);
       else bySeries.set(one, [[startMs, endMs]]);
     }
   }
-  return bySeries.size === 0 ? undefined : new SpanColumns(seriesCount, bySeries);
+  return bySeries.size === 0 ? undefined : new RangeColumns(seriesCount, bySeries);
 }
 
 /**
- * Stores the deleted time ranges (spans) of all series in flat arrays. Within a series, the spans
- * are sorted, and overlapping or adjacent spans are merged.
+ * Stores the deleted time ranges of all series in flat arrays. Within a series, the ranges
+ * are sorted, and overlapping or adjacent ranges are merged.
  */
-class SpanColumns implements DeletedSpans {
+class RangeColumns implements DeletedRanges {
   /** Series `i` has the entries `[first[i], first[i + 1])` of `#starts` and `#ends`. */
   readonly #first: Uint32Array;
   readonly #starts: number[] = [];
@@ -66,7 +65,7 @@ class SpanColumns implements DeletedSpans {
   }
 
   isDeleted(series: number, timeMs: number): boolean {
-    return this.#spanOf(series, timeMs) >= 0;
+    return this.#rangeAt(series, timeMs) >= 0;
   }
 
   concerns(series: number): boolean {
@@ -74,12 +73,12 @@ class SpanColumns implements DeletedSpans {
   }
 
   isWholeDeleted(series: number, minTimeMs: number, maxTimeMs: number): boolean {
-    const span = this.#spanOf(series, minTimeMs);
-    return span >= 0 && maxTimeMs < this.#ends[span]!;
+    const range = this.#rangeAt(series, minTimeMs);
+    return range >= 0 && maxTimeMs < this.#ends[range]!;
   }
 
-  /** Returns the index of the series' deleted span that contains `timeMs`, or -1. */
-  #spanOf(series: number, timeMs: number): number {
+  /** Returns the index of the series' deleted range that contains `timeMs`, or -1. */
+  #rangeAt(series: number, timeMs: number): number {
     const first = this.#first[series]!;
     let low = first;
     let high = this.#first[series + 1]!;
@@ -91,9 +90,9 @@ class SpanColumns implements DeletedSpans {
     return low > first && timeMs < this.#ends[low - 1]! ? low - 1 : -1;
   }
 
-  #append(spans: [number, number][]): void {
+  #append(ranges: [number, number][]): void {
     const begin = this.#starts.length;
-    for (const [startMs, endMs] of spans.sort(([a], [b]) => a - b)) {
+    for (const [startMs, endMs] of ranges.sort(([a], [b]) => a - b)) {
       const last = this.#ends.length - 1;
       if (last >= begin && startMs <= this.#ends[last]!) {
         this.#ends[last] = Math.max(this.#ends[last]!, endMs);

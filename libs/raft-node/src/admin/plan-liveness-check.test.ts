@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { planAddition, planRemoval, planProof, provenBy } from "./plans.ts";
+import { planAddition, planRemoval, planLivenessCheck, withLivenessAt } from "./plans.ts";
 import { leaderFacts } from "../../test/admin/support/leader-facts.ts";
 
 describe("proof that voters are alive", () => {
@@ -28,7 +28,7 @@ describe("proof that voters are alive", () => {
       want: expect.objectContaining({ type: "rejected", kind: "precondition" }),
     },
   ])("$name", ({ plan, want }) => {
-    expect(planProof(facts, plan)).toEqual(want);
+    expect(planLivenessCheck(facts, plan)).toEqual(want);
   });
 
   it.each([
@@ -36,7 +36,7 @@ describe("proof that voters are alive", () => {
     { name: "does not include earlier responses", match: { "c/0": 4_999 }, kind: "not-live" },
     { name: "is not required from the leaving server", match: { "b/0": 4_999 }, kind: undefined },
   ])("$name", ({ match, kind }) => {
-    expect(planRemoval(provenBy(leaderFacts({ match }), 5_000), "b")).toMatchObject(
+    expect(planRemoval(withLivenessAt(leaderFacts({ match }), 5_000), "b")).toMatchObject(
       kind === undefined ? { type: "change" } : { type: "rejected", kind },
     );
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { isSampled, planSample } from "./profile-sample.ts";
+import { isInSubset, planSubset } from "./profile-subset.ts";
 
 const START_MS = 1_700_000_100_000;
 const [INTERVAL_MS, BUCKET_MS, HOUR_MS] = [10_000, 300_000, 3_600_000];
@@ -16,13 +16,13 @@ interface Fleet {
 function chosenOf({ instances, valuesPerProfile, isAligned }: Fleet): { timeMs: number; instance: number }[] {
   const profileCount = (instances * HOUR_MS) / INTERVAL_MS;
   const size = { profileCount, valueCount: profileCount * valuesPerProfile, intervalMs: INTERVAL_MS };
-  const sample = planSample(size, BUCKET_MS)!;
+  const sample = planSubset(size, BUCKET_MS)!;
   const all = Array.from({ length: profileCount }, (_, i) => ({
     timeMs: START_MS + INTERVAL_MS * (isAligned ? Math.floor(i / instances) : i / instances),
     instance: i % instances,
   }));
   return all.filter(({ timeMs }, i) =>
-    isSampled(sample, timeMs, new Uint8Array(Uint32Array.of(i, 0, 0, 0).buffer), 0),
+    isInSubset(sample, timeMs, new Uint8Array(Uint32Array.of(i, 0, 0, 0).buffer), 0),
   );
 }
 
@@ -32,7 +32,7 @@ describe("a sample of profiles", () => {
     { name: "few profiles", valueCount: 1e9, profileCount: 200 },
     { name: "nothing", valueCount: 0, profileCount: 0 },
   ])("is not taken of $name", (size) => {
-    expect(planSample({ ...size, intervalMs: INTERVAL_MS }, BUCKET_MS)).toBeUndefined();
+    expect(planSubset({ ...size, intervalMs: INTERVAL_MS }, BUCKET_MS)).toBeUndefined();
   });
 
   it.each<Fleet>([

@@ -86,7 +86,9 @@ function addService(
     .filter(({ columns }) => columns.rows.count > 0);
   if (batches.length === 0) return;
   const parts = batches.map(({ columns }) => columns);
-  // Sort, because the metastore's index would keep a separate list for each order of arrival.
+  // The metastore keeps each dataset's list of label sets (about one set per profile type) in
+  // memory, and datasets with equal lists share one copy. We sort the list because [cpu, memory]
+  // and [memory, cpu] would count as different, and profiles arrive in any order.
   const labelSets = indexedLabelSets({ series: parts.flatMap(({ series }) => series) }).sort(compareLabels);
   const problem = segmentNamesProblem({ service, labelSets });
   if (problem !== undefined) throw new InvalidArgumentError(problem);

@@ -13,6 +13,9 @@ const GENERAL_REMEDIES = {
   unsupported_media_type: CORRECT_REQUEST,
   no_tenant: "send a valid tenant ID",
   malformed_profile: "check that the profile is complete and in the stated format",
+  // An OTLP profile is well-formed, but its values would be misread if we stored them. For example,
+  // the OpenTelemetry Collector's pprof receiver can send Go's allocations as totals since the
+  // program started. Adding up such profiles would count the same allocations many times.
   ambiguous_values: CORRECT_REQUEST,
   invalid_labels: "correct the application name or the labels in the sender's configuration",
   missing_labels: CORRECT_REQUEST,

@@ -51,6 +51,12 @@ export interface SourceLine {
   readonly line: number;
 }
 
+/**
+ * Drift is cost that builds up over several releases, each too small a change to be reported: five
+ * releases that each add 2% add 10% together. A finding about drift compares the latest release,
+ * `version`, with an older one, `sinceVersion`. `releaseCount` counts the releases after
+ * `sinceVersion`, up to and including `version`.
+ */
 export interface Drift {
   readonly sinceVersion: string;
   readonly version: string;

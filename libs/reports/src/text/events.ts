@@ -50,7 +50,10 @@ export function describeCoincidence({ finding, coincidingRelease }: ChangeEvent)
   return `${asWord(shortVersion(coincidingRelease.version))} arrived at about the same time, but ${verdict}.`;
 }
 
-/** Returns the newest release in a range, unless an event on screen is newer or mentions it. */
+/**
+ * Returns the newest release in a range, unless an event on screen is newer or mentions it. An
+ * event about drift (cost that built up over several releases) mentions the last of those releases.
+ */
 export function unmentionedRelease(
   { events: [event] = [], releases }: Partial<ServiceChanges>,
   regressions: readonly ChangeEvent[],
@@ -90,7 +93,10 @@ export function sidesOfEvent(
   );
 }
 
-/** Returns the Service view's parameters that select a spike, and so explain it. */
+/**
+ * Returns the Service view's parameters that select a spike's time window on the chart. The view
+ * compares a selected window with the time around it, and so shows which code caused the spike.
+ */
 export function windowOfSpike({ after }: ChangeEvent): Params {
   return { window: formatWindow({ fromMs: after.startMs, toMs: after.endMs }) };
 }

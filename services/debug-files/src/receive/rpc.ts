@@ -34,6 +34,9 @@ const OFFER_REASONS = {
   disabled: "DebugInfo upload disabled",
   granted: "The server does not have this file yet.",
   exists: "The file already exists.",
+  // An offer without a hash (`otelFileId`) counts as the stored file if it has the same name and
+  // type. Under another name, the file is accepted, and replaces the stored one if it turns out to
+  // describe more functions or lines.
   exists_without_lines:
     "The file already exists, but has no usable DWARF. To replace it, upload a better file under another name, or delete it first.",
   no_build_id: "Files without a GNU build ID are not stored.",
@@ -43,7 +46,11 @@ type OfferOutcome = keyof typeof OFFER_REASONS;
 
 const FILE_TYPES = [FileMetadata_Type.EXECUTABLE_FULL, FileMetadata_Type.EXECUTABLE_NO_TEXT];
 const READ_MAX_BYTES = 64 << 10;
-/** Longer file names and secondary IDs are shortened, which is safe as they are only displayed. */
+/**
+ * Longer file names, Go build IDs and `otelFileId`s lose their beginning. Files are stored under
+ * their GNU build ID, so this cannot mix up binaries. We only display these texts, and compare the
+ * name or `otelFileId` to recognize a repeated offer for the same binary.
+ */
 const MAX_TEXT_LENGTH = 256;
 
 export function debuginfoRpc(uploads: Uploads): ServiceRegistration {
@@ -110,9 +117,10 @@ async function handleOffer(
   if (claim !== "exists") return claim;
   // The offer shows that the binary still runs, so keep its stored file from expiring.
   inUse.enqueue(tenant, [build.buildId]);
-  // Tell the client if the stored file gave us no line numbers: its index has only "names", or has
-  // "failed". Skip this lookup for agents, which set `otelFileId`. They offer a file from every
-  // instance, and nobody reads the reason in our response.
+  // After an upload, we build the file's index: a table that maps code addresses to functions and
+  // source lines. Tell the client if that gave us no lines, because the index has only function
+  // names ("names") or could not be built ("failed"). Skip this lookup for agents, which set
+  // `otelFileId`. They offer a file from every instance, and nobody reads our response's reason.
   const state = file.otelFileId === "" ? (await store.state(build, context.signal)).state : undefined;
   return state === "names" || state === "failed" ? "exists_without_lines" : claim;
 }

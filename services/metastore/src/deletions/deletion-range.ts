@@ -32,6 +32,10 @@ export function endOfRequest({ tenant, endMs }: DeletionRequest, index: BlockInd
  * 12:00, and the deletion would swallow six more hours of profiles. If the segment's writer and its
  * profiles confirm the new time, the deletion is split: one range ends at 12:00, and one from 12:15
  * to 18:00 clears what was stored under the old time.
+ *
+ * The later range starts `MAX_AHEAD_MS` after the present, so no new profile falls into it yet.
+ * Normally, its data is removed and it is lifted before the clock gets there. If a new segment does
+ * reach into it, this function is called for that range too, and moves its start ahead again.
  */
 export function splitAtRequest(
   deletion: Deletion,
@@ -43,7 +47,9 @@ export function splitAtRequest(
   const requestedMs = isFutureRange(deletion)
     ? deletion.requestedMs
     : Math.max(0, now.wallMs - sinceRequestMs);
-  // The range is over, and the clock has not gone back, so the segment is an old one.
+  // The whole range lies in the past, and the clock has not gone back since the request. The
+  // segment is new, but any profiles that it has in the range count as late arrivals from before
+  // the request, which the deletion is meant to cover.
   if (endMs <= now.wallMs && requestedMs >= deletion.requestedMs) return undefined;
   const futureMs = now.wallMs + MAX_AHEAD_MS;
   const isLater = (timeMs: number): boolean => timeMs > requestedMs && timeMs < Math.min(endMs, futureMs);
@@ -58,7 +64,11 @@ export function splitAtRequest(
   ].filter((range) => range.startMs < range.endMs);
 }
 
-/** Returns whether a deletion is the later range of a split, which must end as soon as it can. */
+/**
+ * Returns whether a deletion is the later range of a split (12:15 to 18:00 in the example above).
+ * Other deletions stay in force for a while after their data is gone, to catch late arrivals. This
+ * one must be lifted at once, because the clock is approaching its range.
+ */
 export function isFutureRange({ startMs, requestedMs }: Deletion): boolean {
   return startMs > requestedMs;
 }

@@ -47,7 +47,11 @@ export interface Proration extends TimeSpan {
   readonly includesEnd?: boolean;
 }
 
-/** Describes the downsampled data that a query may read in place of all rows and samples. */
+/**
+ * Describes the downsampled data that a query may read in place of all rows and samples. It does so
+ * if reading everything is predicted to exceed its budget: the CPU time that the setting
+ * `-querier.time-budget` gives to each query.
+ */
 export interface AllowedDownsampling {
   /** Whether the query needs only the totals of rows, which stay exact, or their samples. */
   readonly reads: "totals" | "samples";

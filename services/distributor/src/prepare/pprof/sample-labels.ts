@@ -8,6 +8,10 @@ import type { StoredType } from "./sample-types.ts";
 /**
  * The labels attached to a profile's samples. Ordinary labels are grouped into sets and later
  * become series labels, while span and trace IDs are stored per sample.
+ *
+ * In this file, the *selected* samples are those that `selectSamples` has kept for storage, because
+ * they have a nonzero value for a sample type that we store. The arrays here skip all others: if
+ * samples 0, 2 and 5 are selected, `setOf[1]` belongs to sample 2.
  */
 export interface SampleLabels {
   /** For each selected sample, the index of its label set in `sets`. */

@@ -27,12 +27,15 @@ export const SWEEP_INTERVAL_MS = 15_000;
 const IDLE_SWEEPS = { segment: 4, bulk: 40, small: 480 };
 
 /**
- * An LRU cache of decoded block sections and of results, bounded by memory use. Blocks are
- * immutable, so entries never go stale. Concurrent queries for the same section share a single
- * load, which is aborted only if all of those queries are canceled.
+ * An LRU cache of decoded block sections and of query results, bounded by memory use. A result is
+ * either the sums that a query has computed from one dataset (see `dataset-results.ts`), or a whole
+ * encoded response. Blocks are immutable, so entries never go stale. Concurrent queries for the
+ * same section share a single load, which is aborted only if all of those queries are canceled.
  *
- * A long query reads more samples than any cache holds. Bulk and small entries are therefore
- * evicted separately, so that the samples do not push out what makes repeating the query cheap.
+ * A long query reads more samples than any cache holds. To be repeated cheaply, it needs only small
+ * entries: each dataset's series labels, its rows (the times and totals of profiles) and the sums
+ * computed from it. Bulk and small entries are therefore evicted separately, so that the samples do
+ * not push these out.
  */
 export class SectionCache {
   readonly #bulk: LRUCache<string, Entry>;

@@ -129,9 +129,10 @@ export class UsageSum {
       this.#rows.firstsMs.push(firstMs);
       this.#rows.startsMs.push(startMs);
       this.#rows.endsMs.push(endMs);
-      // A rollup is a summed copy whose profiles still exist in other blocks, so we report their
-      // upload interval. Of other downsampled data, only the sums are left, so we report its
-      // resolution.
+      // Clients choose a chart's step from the interval that we report, so it must describe the
+      // finest data that exists. A rollup is only a summed copy, and a chart with short steps can
+      // still read the original profiles, so we report their interval (say, 15 seconds). Of other
+      // downsampled data, only the sums are left, so we report their resolution (say, an hour).
       this.#rows.sumIntervalsMs.push(
         isRollup ? intervals.effectiveDurationMs || DEFAULT_INTERVAL_MS : resolutionMs,
       );
@@ -253,6 +254,19 @@ export class UsageSum {
 
   /**
    * Tallies a label value that only some series of a source have.
+   *
+   * A profile whose samples have several values of the label counts toward each value. The frontend
+   * subtracts `sharedCount` to count it only once, so we credit the profile to the last of its
+   * values and mark it as shared in the others. If it also has samples without the label, it is
+   * shared in all of them.
+   *
+   * `left` covers the rows of this value, of later values, and without the label. The profiles in
+   * those rows, minus the profiles that remain without this value's rows, are `nowhereElse`: they
+   * are in none of the remaining rows, though an earlier value may have had them too.
+   *
+   * Say that one profile has a row for `route="a"` and one for `route="b"`. For "a", row "b" still
+   * holds the profile, so `nowhereElse` is 1 - 1 = 0. For "b", no row remains, so it is 1 - 0 = 1.
+   * For summed rows this is an estimate, since they don't record which profiles they share.
    *
    * @param counted - for each set, the sum of `inRows` for the label's earlier values. It is
    *   updated.

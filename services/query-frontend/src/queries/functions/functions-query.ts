@@ -43,8 +43,9 @@ const OVERVIEW_NODES = 4096;
 const WHOLE_NODES = 2 ** 18;
 
 /**
- * An analysis does several times as much with each node as a flame graph, so it may spend a smaller
- * share of the time budget on reading samples.
+ * A query whose predicted CPU time exceeds its time budget (`-querier.time-budget`) is estimated
+ * from a subset of the samples. A flame graph may spend half of the budget on reading that subset.
+ * An analysis does several times as much with each node, so it gets a smaller share.
  */
 const DOWNSAMPLING = { share: 1 / 8 };
 
@@ -57,13 +58,21 @@ export function fetchFunctions(
   call: MergeCall,
 ): Promise<FunctionData> {
   return readTrees(frontend, { allowedDownsampling: DOWNSAMPLING, ...query }, call, async (reader) => {
-    // A backend that has all of a service can guess which code is the application's without an
-    // overview.
+    // As a shortcut, we skip the overview and let the backend guess which code is the
+    // application's. That takes three conditions:
+    // - `forRanking`: the shortcut yields only totals, and other analyses also need graphs or the
+    //   overview's description of the own code.
+    // - `isEstimate`: the backend guesses from only the first samples that it reads. That will do
+    //   for a result that is approximate anyway.
+    // - One leaf (one backend call reads everything): several backends might guess differently, and
+    //   their totals could then not be added up.
     const { isEstimate, leafCount } = reader.plans[0]!;
     const { forRanking, byService = false, prefixes = [] } = query;
     if (forRanking && isEstimate && leafCount === 1) {
       const totals = { forRanking, prefixes: [...prefixes] };
       const all = (await reader.round({ view: TreeView.NONE, maxNodes: 0, byService, totals })).flat();
+      // `rules` holds the guess for each service, as JSON. Without `byService`, all services are
+      // analyzed as one, under the key "". The backend reports only that guess, as `pairRules`.
       const overview = { rules: { "": all[0]?.pairRules ?? "" }, totals: [] };
       // Backends of earlier builds don't report their guess.
       if (byService || overview.rules[""])
@@ -125,6 +134,8 @@ async function reduce(
   };
   const [first, ...others] = views.map(([, view, path]): TreeParameters => ({ ...common, view, path }));
   const wanted = {
+    // These rules are the guess, which tells the backends how to find each stack's call pair. They
+    // are keyed by service, or by "" if all services are analyzed as one.
     pairRules: overview.rules,
     prefixes: [...prefixes],
     search,

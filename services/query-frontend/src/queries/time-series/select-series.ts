@@ -59,7 +59,10 @@ export async function selectSeries(
   return preEncodedResponse(SelectSeriesResponseSchema, call, merge);
 }
 
-/** Chooses how to combine profiles if the client names no aggregation, as Grafana does. */
+/**
+ * Chooses how to combine the profiles of a step if the request names no aggregation. Grafana's
+ * requests name none, so this decides what its charts show.
+ */
 function defaultMethod(
   typeId: string,
   seriesAsPyroscope: boolean,

@@ -141,9 +141,10 @@ class SampleSums {
   }
 }
 
-function hashOf({ stacktrace, spanId }: SampleColumns, sample: number): number {
+function hashOf({ stacktrace, spanId, traceId }: SampleColumns, sample: number): number {
   let hash = mix(0, stacktrace[sample]!);
   if (spanId) for (let i = 0; i < 8; i++) hash = mix(hash, spanId[8 * sample + i]!);
+  if (traceId) for (let i = 0; i < 16; i++) hash = mix(hash, traceId[16 * sample + i]!);
   return finish(hash);
 }
 

@@ -6,7 +6,7 @@ const { existsSync, rmSync } = require("node:fs");
 const { registerHooks } = require("node:module");
 const { isMainThread, threadName } = require("node:worker_threads");
 
-/** The last line of `Progress.begin`, which runs whenever a thread starts to work for an owner. */
+/** The last line of `Progress.begin`, which runs whenever a thread starts a task. */
 const BEGINNING = "this.step(0);";
 
 const FAULTS = {
@@ -22,18 +22,18 @@ const FAULTS = {
 };
 
 if (!isMainThread) {
-  globalThis.misbehave = (owner) => {
-    const path = `${process.env.PLANTED_FAULTS}/${threadName}-${owner}`;
+  globalThis.misbehave = (fairnessKey) => {
+    const path = `${process.env.PLANTED_FAULTS}/${threadName}-${fairnessKey}`;
     if (!existsSync(path)) return;
     rmSync(path, { force: true });
-    FAULTS[owner.replace("red-", "")]();
+    FAULTS[fairnessKey.replace("red-", "")]();
   };
   registerHooks({
     load(url, context, next) {
       const loaded = next(url, context);
       const source = Buffer.from(loaded.source ?? "").toString();
       if (!source.includes(BEGINNING)) return loaded;
-      return { ...loaded, source: source.replace(BEGINNING, `${BEGINNING} misbehave(owner);`) };
+      return { ...loaded, source: source.replace(BEGINNING, `${BEGINNING} misbehave(fairnessKey);`) };
     },
   });
 }

@@ -11,10 +11,12 @@ it("hashes samples apart that differ only in their trace ID, or summing would be
   const samples = {
     count,
     stacktrace: new Uint32Array(count).fill(one.samples.stacktrace[0]!),
-    value: { low: new Float64Array(count).fill(1) },
+    value: { low: new Float64Array(count).fill(1), high: undefined },
+    spanId: undefined,
     traceId,
   };
-  const rows = { ...one.rows, firstSample: Uint32Array.of(0, count), total: { low: Float64Array.of(count) } };
+  const total = { low: Float64Array.of(count), high: undefined };
+  const rows = { ...one.rows, firstSample: Uint32Array.of(0, count), total };
   const find = jest.spyOn(SlotTable.prototype, "find");
 
   expect(sumRows([{ ...one, rows, samples }], "session").samples.count).toBe(count);

@@ -179,6 +179,10 @@ describe("decodePprof", () => {
     expect(mappings[0]!.flags).toBe(flags);
   });
 
+  it("rejects the field number 0 in a mapping, as in any other message", () => {
+    expect(() => decode((out) => out.message(3, (mapping) => mapping.number(0, 1)))).toThrow("number 0");
+  });
+
   it.each([
     0n,
     1n,

@@ -45,9 +45,9 @@ export class MappingDecoder {
     while (reader.position < end) {
       const tag = reader.uint32();
       const field = tag >>> 3;
-      if ((tag & 7) !== 0 || field > 10) {
+      if ((tag & 7) !== 0 || field === 0 || field > 10) {
         reader.skip(tag, end);
-      } else if (field <= 4 && field > 0) {
+      } else if (field <= 4) {
         reader.varint();
         numbers[2 * field - 2] = reader.low;
         numbers[2 * field - 1] = reader.high;

@@ -198,20 +198,23 @@ describe("discovery", () => {
     ]);
   });
 
-  it("keeps an unquoted label in a file as it is written", async () => {
+  it.each([
+    ["a.yaml", "1.10"],
+    ["a.json", expect.stringContaining("0.labels.version: must be a string, so put it in quotes")],
+  ])("never takes an unquoted label 1.10 in %s for 1.1", async (name, want) => {
     const dir = mkdtempSync(join(tmpdir(), "targets-"));
-    writeFileSync(join(dir, "a.yaml"), "- { targets: [a:1], labels: { version: 1.10 } }");
-    const versions: unknown[] = [];
+    writeFileSync(join(dir, name), '[{ "targets": ["a:1"], "labels": { "version": 1.10 } }]');
+    const results: unknown[] = [];
     const sink: Sink = {
-      set: async (_, found) => void versions.push(...Array.from(found, ({ labels }) => labels["version"])),
+      set: async (_, found) => void results.push(...Array.from(found, ({ labels }) => labels["version"])),
       keepOnly: async () => {},
-      report() {},
+      report: (problem) => void (problem && results.push(problem.message)),
     };
     const clock = { sleep: () => Promise.reject(new Error("end")) };
-    const discovery = fileDiscovery({ files: ["*.yaml"], refresh_interval: 1 }, dir, clock);
+    const discovery = fileDiscovery({ files: [name], refresh_interval: 1 }, dir, clock);
     await expect(discovery(sink, new AbortController().signal)).rejects.toThrow("end");
     rmSync(dir, { recursive: true });
-    expect(versions).toEqual(["1.10"]);
+    expect(results).toEqual([want]);
   });
 
   it("lists pods in pages, follows changes, and lists again when the watch has expired", async () => {

@@ -12,8 +12,11 @@ export type DnsConfig = z.infer<typeof dnsConfig>;
 export type KubernetesConfig = z.infer<typeof kubernetesConfig>;
 
 const text = z.string().min(1, "must not be empty");
-/** A label or a parameter. In JSON, it may be a number or a boolean. */
-const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
+/**
+ * A label or a parameter. {@link plainDataOf} keeps the text of YAML's numbers. JSON's are rejected,
+ * as in Prometheus, because the parser has already turned `1.10` into 1.1.
+ */
+const scalar = z.string("must be a string, so put it in quotes");
 
 function durationMs(min: string, max: string) {
   const message = `must be a duration from ${min} to ${max}`;

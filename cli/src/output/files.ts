@@ -6,6 +6,7 @@ import { joinRuns, sumAggregates } from "@hearth/analysis";
 import { FailedPreconditionError } from "@hearth/errors";
 import { writeStacks } from "@hearth/formats/output/stacks";
 import { ServerSource, type Source } from "@hearth/reports";
+import { describeFileError } from "../file-error.ts";
 
 export type StackFormat = "pprof" | "folded" | "speedscope";
 
@@ -56,6 +57,5 @@ export async function saveFile(path: string, content: Uint8Array, pid: number): 
 }
 
 export function cannotWrite(path: string, cause: unknown): Error {
-  const [reason] = (cause as Error).message.split(",");
-  return new FailedPreconditionError(`cannot write ${path}: ${reason}`, { cause });
+  return new FailedPreconditionError(`cannot write ${path}: ${describeFileError(cause)}`, { cause });
 }

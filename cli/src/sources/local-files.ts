@@ -9,6 +9,7 @@ import type { FileFormat } from "@hearth/formats/table";
 import { NoDataError, parseCoverage, type LocalFile } from "@hearth/reports";
 import { compareNames } from "@hearth/reports/text/names";
 import { UsageError } from "../command.ts";
+import { describeFileError } from "../file-error.ts";
 
 const profileNames = new ProfileNames(() =>
   readFileSync(createRequire(import.meta.url).resolve(DEMANGLER_FILE)),
@@ -51,7 +52,7 @@ export async function openFile(path: string, stdin: NodeJS.ReadableStream | unde
     if (statSync(path).isFile()) return new File([await openAsBlob(path)], basename(path));
     if (stdin) return new File([await readBytes(path)], basename(path));
   } catch (cause) {
-    throw new UsageError(`cannot read ${path}: ${(cause as Error).message.split(",")[0]}`, { cause });
+    throw new UsageError(`cannot read ${path}: ${describeFileError(cause)}`, { cause });
   }
   throw new UsageError(`${path} is not a regular file`);
 }
@@ -66,11 +67,11 @@ export async function parseFile(path: string, file: File, format?: FileFormat): 
   const { readFile } = await import("@hearth/formats/local-file");
   if (file.size === 0) throw new NoDataError(`the file ${path} is empty`);
   try {
-    return { path, content: await readFile(file, { format, demangle: profileNames.demangler() }) };
+    const options = { format, formatOption: "--input-format=", demangle: profileNames.demangler() };
+    return { path, content: await readFile(file, options) };
   } catch (cause) {
     if (!(cause instanceof DomainError || cause instanceof DOMException)) throw cause;
-    // The parsers' advice is worded for the parameters of /ingest.
-    const message = `${path}: ${cause.message.replaceAll(/\bformat=/gu, "--input-format=")}`;
+    const message = `${path}: ${cause.message}`;
     throw cause instanceof NotFoundError
       ? new NoDataError(`in the file ${message}`)
       : new FailedPreconditionError(message, { cause });

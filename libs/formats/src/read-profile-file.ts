@@ -90,7 +90,7 @@ function* convert(
           yield { pprof, kind: kind.name, labels, clockReading, assumption: kind.assumption };
     }
   } catch (error) {
-    throw error instanceof FormatError ? withFormatHint(error, format, content) : error;
+    throw error instanceof FormatError ? withFormatHint(error, format, content, options) : error;
   }
 }
 

@@ -141,7 +141,7 @@ const CASES: readonly Case[] = [
   {
     name: "a recording in another format",
     reason: "malformed_profile",
-    remedy: /^check the format .* try format=jfr$/,
+    remedy: /^try format=jfr$/,
     only: ["ingest"],
     change: { path: "/ingest?name=api&format=speedscope", body: Buffer.from("FLR\0\0\x02\0\0") },
   },

@@ -23,10 +23,10 @@ import { ruler, ruleStore } from "../rules/rule-clients.ts";
 import { Row, Rows, Section } from "./section.tsx";
 
 /**
- * Matches the label set that some error messages quote. It is cut from the message, where it would
- * bury the actual problem. The labels are listed under "Sender and labels" instead.
+ * Matches a quoted label set. In a message, it would bury the actual problem, so it is abbreviated.
+ * The labels are listed under "Sender and labels" instead.
  */
-const LABEL_SET = /^((?:(?! '\{).)*?)(?: with labels)? '\{.*\}'/su;
+const LABEL_SET = /'\{.*\}'/su;
 
 const limitsClient = createClient<typeof LimitsService>("hearth.v1.LimitsService");
 
@@ -46,7 +46,7 @@ export function Rejections({ arrivals = [], nowMs }: Arrivals): VNode {
           {!isRejected(each) && " (dropped)"}
         </b>
         <p>
-          {each.problem?.replace(LABEL_SET, "$1")}
+          {each.problem?.replace(LABEL_SET, "{…}")}
           {each.remedy && `; ${each.remedy}`}
         </p>
         <code class="quiet">{each.setting}</code>

@@ -20,22 +20,29 @@ export interface FormatHints {
   readonly fileName?: string | undefined;
   /** The format to assume if the content is not conclusive. A multipart form may imply one. */
   readonly fallback?: FileFormat | undefined;
+  /** What the user types before a format's name, for the advice in errors. By default, `format=`. */
+  readonly formatOption?: string | undefined;
 }
+
+const INGEST_PARAMETER = "format=";
 
 const SUPPORTED = `send ${listDetectedFormats()}`;
 const MAX_QUOTED_BYTES = 8;
 
-/** Says how to choose a format. An upload can name one, but a file has only its extension. */
+/** Says how to choose a format: with an option, or with the file's extension. */
 type HowToSelect = (format: RecordingFormat) => string;
-const BY_PARAMETER: HowToSelect = (format) => `set format=${format}`;
 const BY_EXTENSION: HowToSelect = (format) => `give the file the extension .${format}`;
+
+function byOption(option: string): HowToSelect {
+  return (format) => `set ${option}${format}`;
+}
 
 function describeShape(shape: TextShape, choose: HowToSelect): ForeignFormat | undefined {
   const orAsNames = `, or ${choose("folded")} if the first number is part of a name`;
   const shapes: Partial<Record<TextShape, ForeignFormat>> = {
     "two-counts": {
       name: "differential folded stacks, with two counts on each line",
-      remedy: `send the two profiles separately${choose === BY_PARAMETER ? orAsNames : ""}`,
+      remedy: `send the two profiles separately${choose === BY_EXTENSION ? "" : orAsNames}`,
     },
     fractions: {
       name: "folded stacks whose counts are fractions",
@@ -62,30 +69,34 @@ function describeShape(shape: TextShape, choose: HowToSelect): ForeignFormat | u
  */
 export function chooseFormat(
   bytes: Uint8Array,
-  { stated, fileName, fallback }: FormatHints = {},
+  { stated, fileName, fallback, formatOption = INGEST_PARAMETER }: FormatHints = {},
 ): FileFormat {
   const format = stated ?? detectFormat(bytes) ?? formatByExtension(bytes, fileName ?? "") ?? fallback;
   if (format === undefined) {
-    const { name, remedy } = describe(bytes, fileName === undefined ? BY_PARAMETER : BY_EXTENSION);
+    const { name, remedy } = describe(bytes, fileName === undefined ? byOption(formatOption) : BY_EXTENSION);
     throw new FormatError(`unknown format: the file looks like ${name}`, remedy);
   }
-  if (format === "folded" || format === "lines") rejectOtherFormats(bytes, format);
+  if (format === "folded" || format === "lines") rejectOtherFormats(bytes, format, formatOption);
   return format;
 }
 
-/** Adds a hint to a parser's error if the file seems to be in a different format. */
-export function withFormatHint(error: FormatError, format: FileFormat, bytes: Uint8Array): FormatError {
-  const problem = problemOf(error.rejection);
-  const hint = (name: string, remedy?: string): FormatError => {
-    const looks = `the body looks like ${name}`;
-    if (problem === error.message) return new FormatError(`${problem}; ${looks}`, remedy, { cause: error });
-    // The message already ends with a remedy, which the hint continues.
-    const remedies = [error.rejection.remedy, looks, remedy].filter(Boolean);
-    return new FormatError(problem, remedies.join("; "), { cause: error });
-  };
+/**
+ * Adds a hint to a parser's error if the file seems to be in a different format. The hint's remedy
+ * replaces the parser's, which assumes that the format is right.
+ */
+export function withFormatHint(
+  error: FormatError,
+  format: FileFormat,
+  bytes: Uint8Array,
+  { formatOption = INGEST_PARAMETER }: FormatHints,
+): FormatError {
+  const hint = (name: string, remedy?: string): FormatError =>
+    new FormatError(`${problemOf(error.rejection)}; the body looks like ${name}`, remedy, { cause: error });
   const detected = detectFormat(bytes);
   if (detected === format) return error;
-  if (detected !== undefined) return hint(`another format, so try format=${detected}`);
+  if (detected !== undefined) return hint("another format", `try ${formatOption}${detected}`);
+  if (format === "folded" && shapeOf(toUtf8(bytes)) === "no-counts")
+    return hint(FORMATS.lines.title, `try ${formatOption}lines`);
   const foreign = recognizeForeignFormat(bytes);
   if (foreign === undefined || foreign.isGeneric === true || foreign.readableAs?.includes(format))
     return error;
@@ -101,21 +112,22 @@ function formatByExtension(bytes: Uint8Array, fileName: string): FileFormat | un
   return format !== "folded" || shapeOf(toUtf8(bytes)) === "numbered-lines" ? format : undefined;
 }
 
-function rejectOtherFormats(bytes: Uint8Array, format: "folded" | "lines"): void {
+function rejectOtherFormats(bytes: Uint8Array, format: "folded" | "lines", option: string): void {
   const detected = detectFormat(bytes);
   if (detected === "folded") return;
   if (detected !== undefined)
-    throw new FormatError(`${format}: the file looks like another format, so try format=${detected}`);
+    throw new FormatError(`${format}: the file looks like another format`, `try ${option}${detected}`);
   const text = toUtf8(bytes);
   const shape = shapeOf(text);
-  const other = shape === "no-counts" ? undefined : (otherToolsFormat(text) ?? unreadable(text, shape));
+  const other =
+    shape === "no-counts" ? undefined : (otherToolsFormat(text) ?? unreadable(text, shape, option));
   if (other !== undefined)
     throw new FormatError(`${format}: expected stacks, but the file looks like ${other.name}`, other.remedy);
 }
 
 /** Describes JSON and binary data, which cannot be stacks whatever the user says. */
-function unreadable(text: Uint8Array, shape: TextShape): ForeignFormat | undefined {
-  const format = describe(text, BY_PARAMETER);
+function unreadable(text: Uint8Array, shape: TextShape, option: string): ForeignFormat | undefined {
+  const format = describe(text, byOption(option));
   return shape === "binary" || format.kind === "json" ? format : undefined;
 }
 

@@ -2,11 +2,11 @@ import { NotFoundError } from "@hearth/errors";
 
 import type { FileFormat } from "../formats.ts";
 import type { Demangle } from "../normalize/function-names.ts";
-import { readProfileFile, type ProfileFile } from "../read-profile-file.ts";
+import { readProfileFile, type ProfileFile, type ReadOptions } from "../read-profile-file.ts";
 import { callTreesOf, type TypedCallTree } from "../stacks/call-trees.ts";
 import { pushedProfiles, unwrap } from "./unwrap.ts";
 
-export interface FileOptions {
+export interface FileOptions extends Pick<ReadOptions, "formatOption"> {
   /** Overrides format detection. */
   readonly format?: FileFormat | undefined;
   /** Whether the file is the result of a Hearth query. See `NormalizeOptions.isQueryResult`. */
@@ -31,7 +31,7 @@ export interface FileContent {
  */
 export async function readFile(
   blob: Blob,
-  { format, isQueryResult, demangle }: FileOptions = {},
+  { format, formatOption, isQueryResult, demangle }: FileOptions = {},
 ): Promise<FileContent> {
   const content = await unwrap(blob);
   const warnings: string[] = [];
@@ -40,6 +40,7 @@ export async function readFile(
     (format === undefined ? await readPush(content) : undefined) ??
     readProfileFile(content, {
       stated: format,
+      formatOption,
       fileName: blob instanceof File ? blob.name : undefined,
       fillLabelsUpTo: Infinity,
       warn: (message, kind) => {

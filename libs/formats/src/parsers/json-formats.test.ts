@@ -219,7 +219,7 @@ describe("parseCpuProfile", () => {
     ["hitCount of node 1 is -1", { nodes: [node(1, "a", { hitCount: -1 })] }],
     ["timeDeltas[0] is null", { nodes, samples: [2], timeDeltas: [null] }],
     ["no CPU profile", { traceEvents: [] }],
-    ["format=heapprofile", { head: { selfSize: 0 } }],
+    ["this is a heap profile", { head: { selfSize: 0 } }],
   ])("fails with: %s", (want, input) => {
     expect(rejection(parseCpuProfile, input)).toContain(want);
   });

@@ -88,10 +88,6 @@ describe("parseFolded", () => {
     },
   );
 
-  it("suggests format=lines if no line has a count", () => {
-    expect(rejection(parseFolded, "a;b\na;c\n")).toContain("format=lines");
-  });
-
   it.each([
     ["wall", "a 5", { [WALL]: 5000 }],
     ["cpu", "a 5", { [CPU]: 5000 }],

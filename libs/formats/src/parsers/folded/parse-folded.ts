@@ -88,11 +88,8 @@ function hasSemicolon(lines: Lines): boolean {
 
 function invalidCount(lines: Lines, separator: number): FormatError {
   const lastWord = quote(lines.text(Math.max(separator + 1, lines.start)));
-  const remedy =
-    shapeOf(lines.bytes) === "no-counts" ? "use format=lines for stacks without counts" : undefined;
   return new FormatError(
     `folded: line ${lines.number} ends with ${lastWord}, expected a space and a whole number below 2^63, as in "main;work 12"`,
-    remedy,
   );
 }
 

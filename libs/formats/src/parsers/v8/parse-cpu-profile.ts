@@ -53,8 +53,7 @@ class CpuProfileReader {
 
   read(profile: JsonObject): void {
     const { head, nodes: list, samples } = profile;
-    if (isObject(head) && "selfSize" in head)
-      throw json.error("this is a heap profile", "use format=heapprofile");
+    if (isObject(head) && "selfSize" in head) throw json.error("this is a heap profile");
     const nodes = head === undefined ? this.#nodes.readList(list) : this.#nodes.readNested(head);
     const ids = json.array(samples ?? [], "samples");
     if (ids.length > 0) this.#readSamples(profile, nodes, ids);

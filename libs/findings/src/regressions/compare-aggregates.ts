@@ -16,7 +16,13 @@ import { mapSides, type Sides, totalOf } from "./row-table.ts";
 import { commitsUrlOf, runtimeChangeOf } from "./builds.ts";
 import { Causes } from "./causes.ts";
 import { testCollector } from "./collector.ts";
-import { type Estimate, estimateOf, type Finding, type FindingCause, pointEstimate } from "./finding.ts";
+import {
+  type ChangeEstimate,
+  estimateOf,
+  type Finding,
+  type FindingCause,
+  pointEstimate,
+} from "./finding.ts";
 import { evaluate, type Evaluation } from "./evaluate.ts";
 import { findLeak, findOldLeak } from "./leaks.ts";
 import { measure, type Measurement } from "./measure.ts";
@@ -119,7 +125,7 @@ type Outcome = Partial<Finding> & Pick<Finding, "verdict"> & { readonly details:
 export function leakVerdict(
   leak: FindingCause | undefined,
   totalChange: number,
-): Pick<Finding, "verdict" | "causes" | "loadChange"> & Estimate {
+): Pick<Finding, "verdict" | "causes" | "loadChange"> & ChangeEstimate {
   if (leak) return { verdict: "leak", causes: [leak], loadChange: 0, ...estimateOf(leak) };
   // A smaller heap is not reported, because the processes of a release are still young.
   const verdict = totalChange < MIN_LEAK_GROWTH ? "unchanged" : "changed";
@@ -174,7 +180,7 @@ function describeWork(measurement: Measurement, options: FindingOptions): Outcom
     return { verdict: "slower", ...estimateOf(collector), causes: [collector], details: {} };
   const causes =
     collector.changeLow > outcome.changeLow ? [collector, ...outcome.causes] : [...outcome.causes, collector];
-  const plus = (key: keyof Estimate): number => outcome[key] + collector[key];
+  const plus = (key: keyof ChangeEstimate): number => outcome[key] + collector[key];
   return {
     ...outcome,
     causes,
@@ -187,7 +193,7 @@ function describeWork(measurement: Measurement, options: FindingOptions): Outcom
 function describeEvaluation(
   measurement: Measurement,
   { verdict, causes, counted, busierName, mayBeTraffic, doubt }: Evaluation,
-): Outcome & Estimate & Pick<Finding, "causes"> {
+): Outcome & ChangeEstimate & Pick<Finding, "causes"> {
   const { tests } = measurement;
   const named = new Causes(measurement);
   const isCodeChange = verdict === "slower" || verdict === "faster";
@@ -210,7 +216,7 @@ function describeEvaluation(
  * Estimates the change if no function stands out. The confidence interval is as wide as that of the
  * least certain test, because that code could hide the largest change.
  */
-function noiseEstimate(tests: CostCenterTests, counted: readonly TestedCostCenter[]): Estimate {
+function noiseEstimate(tests: CostCenterTests, counted: readonly TestedCostCenter[]): ChangeEstimate {
   const together = testTogether(tests, counted);
   const widest = largest([together, ...tests.costCenters], (test) => test.changeHigh - test.changeLow)!;
   const { change } = together;

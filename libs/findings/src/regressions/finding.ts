@@ -1,14 +1,14 @@
 import type { Verdict } from "../verdicts.ts";
 
 /** A change as a fraction of the old total, with its 95% interval. */
-export interface Estimate {
+export interface ChangeEstimate {
   readonly change: number;
   readonly changeLow: number;
   readonly changeHigh: number;
 }
 
 /** The JSON form of `hearth.v1.Finding`, which documents the fields, without the selections. */
-export interface Finding extends Estimate {
+export interface Finding extends ChangeEstimate {
   readonly verdict: Verdict;
   readonly summary: string;
   /** Sentences that state the measured amounts. `withFacts` puts them before `summary`. */
@@ -38,7 +38,7 @@ export interface Acceptance {
   readonly acceptedMs: number;
 }
 
-export interface FindingCause extends SourceLine, Estimate {
+export interface FindingCause extends SourceLine, ChangeEstimate {
   readonly callee: string;
   readonly reachedFrom?: SourceLine;
   readonly library?: Library;
@@ -70,11 +70,11 @@ export interface Library {
 }
 
 /** Drops the other fields of a statistical test, which must not reach the API. */
-export function estimateOf({ change, changeLow, changeHigh }: Estimate): Estimate {
+export function estimateOf({ change, changeLow, changeHigh }: ChangeEstimate): ChangeEstimate {
   return { change, changeLow, changeHigh };
 }
 
 /** Returns a change whose interval has no width, because no statistical test is behind it. */
-export function pointEstimate(change: number): Estimate {
+export function pointEstimate(change: number): ChangeEstimate {
   return { change, changeLow: change, changeHigh: change };
 }

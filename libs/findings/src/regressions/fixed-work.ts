@@ -8,7 +8,7 @@
 import { mean, sum } from "@hearth/analysis/statistics";
 
 import { mapSides, type Sides } from "./row-table.ts";
-import { type Estimate, estimateOf, type Finding, pointEstimate } from "./finding.ts";
+import { type ChangeEstimate, estimateOf, type Finding, pointEstimate } from "./finding.ts";
 import { significantZ } from "./shares.ts";
 
 export interface FixedWork {
@@ -34,7 +34,7 @@ export interface FixedWorkOptions {
   readonly isPaired?: boolean;
 }
 
-export interface FixedWorkVerdict extends Estimate {
+export interface FixedWorkVerdict extends ChangeEstimate {
   /**
    * "noise" means that the cost rose by more than is accepted, but by no more than runs differ.
    * "unclear" means that a function's share rose, and that the total is too noisy to tell why.

@@ -9,9 +9,9 @@ import { largest, sum } from "@hearth/analysis/statistics";
 
 import type { Attribution } from "./attribution.ts";
 import { mapSides, type Sides } from "./row-table.ts";
-import type { Estimate, FindingCause } from "./finding.ts";
+import type { ChangeEstimate, FindingCause } from "./finding.ts";
 
-export type Location = Omit<FindingCause, keyof Estimate>;
+export type Location = Omit<FindingCause, keyof ChangeEstimate>;
 
 interface Line {
   /** One function can have lines in several files, if a profiler hides inlined calls. */

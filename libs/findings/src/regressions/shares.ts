@@ -10,9 +10,9 @@ import { sum } from "@hearth/analysis/statistics";
 
 import { NOISE_FLOOR } from "../thresholds.ts";
 import { type Column, type Layout, mapSides, type SideLayout, type Sides } from "./row-table.ts";
-import type { Estimate } from "./finding.ts";
+import type { ChangeEstimate } from "./finding.ts";
 
-export interface ShareTest extends Estimate {
+export interface ShareTest extends ChangeEstimate {
   /** The change of the share in standard errors. It is positive if the share grew. */
   readonly z: number;
   /** Returns the change that would have had the given `z`. */

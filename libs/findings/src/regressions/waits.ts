@@ -8,7 +8,7 @@ import { mean, median, sum } from "@hearth/analysis/statistics";
 
 import { LOCK_NOISE_FLOOR, MIN_LOCK_FACTOR, MIN_LOCK_LEVEL, MIN_WALL_FACTOR } from "../thresholds.ts";
 import { type Column, columnOfAll, ratioOf } from "./row-table.ts";
-import type { Estimate } from "./finding.ts";
+import type { ChangeEstimate } from "./finding.ts";
 import type { Evaluation } from "./evaluate.ts";
 import type { Measurement } from "./measure.ts";
 import type { TestedCostCenter } from "./significance.ts";
@@ -42,7 +42,7 @@ export interface LockEvaluation {
   /** The cost centers that wait much longer, the largest change first. */
   readonly costCenters: readonly TestedCostCenter[];
   /** Returns what some cost centers add, as a fraction of all the old waiting. */
-  readonly estimate: (costCenters: readonly TestedCostCenter[]) => Estimate;
+  readonly estimate: (costCenters: readonly TestedCostCenter[]) => ChangeEstimate;
 }
 
 /**
@@ -55,7 +55,7 @@ export interface LockEvaluation {
 export function evaluateLocks({ tests, steadyLoad }: Measurement, level = Infinity): LockEvaluation {
   const { layout } = tests;
   const changeOf = (column: Column): number => gainOf(column, steadyLoad) / layout.a.total;
-  const estimate = (costCenters: readonly TestedCostCenter[]): Estimate => {
+  const estimate = (costCenters: readonly TestedCostCenter[]): ChangeEstimate => {
     const change = changeOf(columnOfAll(layout, costCenters));
     const { a, b } = columnOfAll(layout, tests.costCenters);
     const margin = Math.exp(1.96 * Math.hypot(relativeError(a), relativeError(b), LOCK_NOISE_FLOOR));

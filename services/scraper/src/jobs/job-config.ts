@@ -15,7 +15,7 @@ export interface JobConfig {
   readonly name: string;
   readonly tenant: string;
   readonly intervalMs: number;
-  readonly kinds: readonly ProfileKind[];
+  readonly kinds: readonly ScrapedKind[];
   readonly relabeler: Relabeler;
   /** The directory that the job's relative paths start from. */
   readonly baseDir: string;
@@ -55,7 +55,7 @@ export function parseJobs(fileText: string, defaults: JobDefaults): JobConfig[] 
   throw new FailedPreconditionError(`cannot scrape with ${source}: ${problems.join("; ")}`);
 }
 
-export interface ProfileKind {
+export interface ScrapedKind {
   /** The label `__name__`. */
   readonly name: string;
   readonly path: string;
@@ -76,7 +76,7 @@ const GAUGE_NAMES = new Set(["memory", "heap", "allocs", "goroutine", "goroutine
 /** godeltaprof's endpoints subtract the previous request themselves. */
 const DELTA_NAMES = new Set(["delta_heap", "delta_block", "delta_mutex"]);
 
-const BUILT_IN: Readonly<Record<string, Omit<ProfileKind, "name">>> = {
+const BUILT_IN: Readonly<Record<string, Omit<ScrapedKind, "name">>> = {
   process_cpu: { path: "/debug/pprof/profile", isEnabled: true, isRecording: true },
   memory: { path: "/debug/pprof/allocs", isEnabled: true, isRecording: false },
   block: { path: "/debug/pprof/block", isEnabled: true, isRecording: false },
@@ -89,7 +89,7 @@ const BUILT_IN: Readonly<Record<string, Omit<ProfileKind, "name">>> = {
 };
 
 /** Tells how a profile's endpoint responds. Its path counts too, since a target can replace it. */
-export function valueKindOf({ name, isRecording }: ProfileKind, url: URL): ValueKind {
+export function valueKindOf({ name, isRecording }: ScrapedKind, url: URL): ValueKind {
   const endpoint = url.pathname.split("/").at(-1)!;
   if (name.startsWith("godeltaprof_") || DELTA_NAMES.has(endpoint)) return "deltas";
   if (GAUGE_NAMES.has(name) || GAUGE_NAMES.has(endpoint)) return "totals";
@@ -145,7 +145,7 @@ function checkJob(entry: JobEntry, defaults: JobDefaults): JobConfig {
 }
 
 /** Lists the built-in profiles and the job's own. A custom profile without a path gets "". */
-function profileKindsOf({ pprof_config }: JobEntry["profiling_config"]): ProfileKind[] {
+function profileKindsOf({ pprof_config }: JobEntry["profiling_config"]): ScrapedKind[] {
   const given = new Map(Object.entries(pprof_config));
   const builtIn = new Map(Object.entries(BUILT_IN));
   return Array.from(new Set([...builtIn.keys(), ...given.keys()]), (name) => {

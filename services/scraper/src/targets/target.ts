@@ -1,7 +1,7 @@
 import { shorten } from "@hearth/errors";
 import { labelSet, withLabels, type Labels } from "@hearth/labels";
 
-import { type JobConfig, type ProfileKind, type ValueKind, valueKindOf } from "../jobs/job-config.ts";
+import { type JobConfig, type ScrapedKind, type ValueKind, valueKindOf } from "../jobs/job-config.ts";
 import type { Problem } from "../problem.ts";
 
 /** A program as discovery has found it, before relabeling. */
@@ -57,7 +57,7 @@ export function targetsOf(candidate: Candidate, job: JobConfig): Target[] {
 
 function toTarget(
   relabeled: Labels,
-  { candidate, kind, job }: { candidate: Candidate; kind: ProfileKind; job: JobConfig },
+  { candidate, kind, job }: { candidate: Candidate; kind: ScrapedKind; job: JobConfig },
 ): Target {
   const values = new Map(relabeled.map(({ name, value }) => [name, value]));
   const address = values.get("__address__") ?? "";

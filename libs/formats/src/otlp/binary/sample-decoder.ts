@@ -130,7 +130,7 @@ export interface SampleTables {
 }
 
 /**
- * What one sample says about the layout. "current" and "earlier" decide at once. "hardly current"
+ * One sample's evidence for a layout. "current" and "earlier" decide at once. "hardly current"
  * makes us choose the earlier layout, unless a later sample decides.
  */
 type Evidence = "current" | "earlier" | "may be current" | "hardly current";

@@ -31,7 +31,7 @@ import {
 } from "./converted-export.ts";
 import { firstEntryWarnings } from "./first-entries.ts";
 import { GroupBuilder, LinkConverter, sampleValue, type ValueRules } from "./group-builder.ts";
-import { KindReader, type ProfileKind } from "./profile-kind.ts";
+import { KindReader, type OtlpProfileKind } from "./profile-kind.ts";
 import { limitSeries, ScopeLabels } from "./scope-labels.ts";
 import { PartActions, type EvaluatePart } from "./part-actions.ts";
 import { PayloadNumbering, profilePayload } from "./profile-payload.ts";
@@ -264,7 +264,7 @@ class ExportConverter {
 
   #evaluate(
     { firstSample, endSample }: OtlpProfile,
-    profile: { index: number; kind: ProfileKind; labels: ScopeLabels },
+    profile: { index: number; kind: OtlpProfileKind; labels: ScopeLabels },
   ): PartActions | undefined {
     const { evaluate } = this.#options;
     if (evaluate === undefined) return undefined;
@@ -275,7 +275,7 @@ class ExportConverter {
 
   #groupSamples(
     profile: OtlpProfile,
-    kind: ProfileKind,
+    kind: OtlpProfileKind,
     scopeLabels: ScopeLabels,
     actions: PartActions | undefined,
   ): { groups: readonly GroupBuilder[]; limitedLabels: readonly string[] } {
@@ -374,7 +374,7 @@ class ExportConverter {
   }
 }
 
-function checkTotal(groups: readonly GroupBuilder[], { sampleType }: ProfileKind): void {
+function checkTotal(groups: readonly GroupBuilder[], { sampleType }: OtlpProfileKind): void {
   const total = groups.reduce(
     (sum, { values }) => values.reduce((all: number, each) => all + Number(each), sum),
     0,

@@ -1,6 +1,6 @@
 import type { Labels } from "@hearth/labels";
 import type { TypeAndUnit } from "@hearth/profile";
-import type { ProfileKind } from "./profile-kind.ts";
+import type { OtlpProfileKind } from "./profile-kind.ts";
 import type { SampleSeries } from "./sample-attributes.ts";
 import type { ScopeLabels } from "./scope-labels.ts";
 
@@ -8,7 +8,7 @@ import type { ScopeLabels } from "./scope-labels.ts";
  * The samples that one profile has for one service. This is what corresponds to a pprof profile,
  * since a sample may name a service of its own.
  */
-export interface ProfilePart {
+export interface ServicePart {
   /** Index of the profile in the export. */
   readonly index: number;
   /** The labels from the resource and the scope, as received. Those of samples are left out. */
@@ -18,12 +18,12 @@ export interface ProfilePart {
 }
 
 /**
- * What to do with a part: convert it (`keep`), leave it out (`skip`), or drop its stacks and store
- * only its total, under `totalLabels`.
+ * A part is converted (`keep`) or left out (`skip`), or it loses its stacks, and only its total is
+ * stored, under `totalLabels`.
  */
 export type PartAction = "keep" | "skip" | { readonly totalLabels: Labels };
 
-export type EvaluatePart = (part: ProfilePart) => PartAction;
+export type EvaluatePart = (part: ServicePart) => PartAction;
 
 /** Records what to do with each part of one profile. */
 export class PartActions {
@@ -35,7 +35,7 @@ export class PartActions {
   readonly keptSampleCount: number = 0;
 
   constructor(
-    profile: { index: number; kind: ProfileKind; labels: ScopeLabels; series: readonly SampleSeries[] },
+    profile: { index: number; kind: OtlpProfileKind; labels: ScopeLabels; series: readonly SampleSeries[] },
     evaluate: EvaluatePart,
   ) {
     const { index, kind, labels, series } = profile;

@@ -9,7 +9,7 @@ import { knownSampleType } from "@hearth/labels/known-types";
 import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
 import type { AttributeReader } from "./attributes.ts";
 import { RejectedProfile } from "./converted-export.ts";
-import type { ProfileKind } from "./profile-kind.ts";
+import type { OtlpProfileKind } from "./profile-kind.ts";
 
 export interface ProfileOrigin {
   readonly resource: OtlpResource;
@@ -50,7 +50,7 @@ export class PprofReceiverRules {
   }
 
   /** Corrects a kind that was derived from the profile's types alone. */
-  refine(kind: ProfileKind, profile: OtlpProfile, { resource, scope }: ProfileOrigin): ProfileKind {
+  refine(kind: OtlpProfileKind, profile: OtlpProfile, { resource, scope }: ProfileOrigin): OtlpProfileKind {
     if (this.#periodType(profile) === CONTENTIONS) return { ...kind, name: this.#contentionName(profile) };
     if (!kind.isScaledByPeriod || kind.name !== "process_cpu") return kind;
     // A pprof CPU profile yields both sample counts and CPU time, so converting the counts to time
@@ -65,7 +65,7 @@ export class PprofReceiverRules {
   }
 
   /** @throws {RejectedProfile} if the values would not mean what their type says. */
-  check({ name }: ProfileKind, profile: OtlpProfile, { scope }: ProfileOrigin): void {
+  check({ name }: OtlpProfileKind, profile: OtlpProfile, { scope }: ProfileOrigin): void {
     const { firstSample, endSample, durationNanos } = profile;
     const { value, timestampCount } = this.#exported.samples;
     // Use the type as it was sent. We give async-profiler's types Go's names, but their values are

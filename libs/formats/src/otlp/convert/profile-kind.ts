@@ -7,7 +7,7 @@ import type { AttributeReader } from "./attributes.ts";
 import { indexOutOfRange, malformed, RejectedProfile } from "./converted-export.ts";
 
 /** The name of a profile, and what its values measure. */
-export interface ProfileKind {
+export interface OtlpProfileKind {
   /** The value of the `__name__` label. It is never empty. */
   readonly name: string;
   readonly sampleType: TypeAndUnit;
@@ -50,7 +50,7 @@ const NAME_OF_PERIOD_TYPE: ReadonlyMap<string, string> = new Map([
  * @param sampleType - the sample type, whose `type` must not be empty.
  * @param periodType - the period type, or `undefined` if the profile has no period.
  */
-export function profileKind(sampleType: TypeAndUnit, periodType: TypeAndUnit | undefined): ProfileKind {
+export function profileKind(sampleType: TypeAndUnit, periodType: TypeAndUnit | undefined): OtlpProfileKind {
   const translated = asyncProfilerTypes(sampleType, periodType);
   if (translated) return { ...translated, hasManyValues: false };
   if (isCountedCpu(sampleType, periodType)) {
@@ -90,7 +90,7 @@ function nameOf(sampleType: string, periodType: string): string {
 const encoder = new TextEncoder();
 
 /**
- * Determines the `ProfileKind` of each profile in an export. It also limits the combined length of
+ * Determines the `OtlpProfileKind` of each profile in an export. It also limits the combined length of
  * the export's distinct profile types to {@link MAX_PROFILE_TYPES_BYTES}.
  */
 export class KindReader {
@@ -98,7 +98,7 @@ export class KindReader {
   readonly #reader: AttributeReader;
   readonly #profileTypes = new Set<string>();
   /** The kinds that were read so far, keyed by the string indexes of their types. */
-  readonly #known = new Map<string, ProfileKind>();
+  readonly #known = new Map<string, OtlpProfileKind>();
   #sizeBytes = 0;
 
   constructor(strings: OtlpStrings, reader: AttributeReader) {
@@ -111,7 +111,7 @@ export class KindReader {
    *
    * @throws {RejectedProfile} if the sample type is missing, or if either type is too long.
    */
-  read(profile: OtlpProfile): ProfileKind {
+  read(profile: OtlpProfile): OtlpProfileKind {
     const { sampleType, periodType, period } = profile;
     const key = `${sampleType?.type} ${sampleType?.unit} ${periodType?.type} ${periodType?.unit} ${period > 0n}`;
     let kind = this.#known.get(key);
@@ -119,7 +119,7 @@ export class KindReader {
     return kind;
   }
 
-  #readNew({ sampleType, periodType, period }: OtlpProfile): ProfileKind {
+  #readNew({ sampleType, periodType, period }: OtlpProfile): OtlpProfileKind {
     const type = sampleType === undefined ? undefined : this.#typeOf("sample_type", sampleType);
     if (type === undefined || type.type === "")
       throw malformed("profile has no sample type", "set sample_type with type_strindex and unit_strindex");
@@ -146,7 +146,7 @@ export class KindReader {
     return { type: texts.type, unit: texts.unit };
   }
 
-  #count({ name, sampleType, periodType }: ProfileKind): void {
+  #count({ name, sampleType, periodType }: OtlpProfileKind): void {
     const period = `${periodType?.type ?? ""}:${periodType?.unit ?? ""}`;
     const profileType = `${name}:${sampleType.type}:${sampleType.unit}:${period}`;
     if (this.#profileTypes.has(profileType)) return;

@@ -2,7 +2,7 @@ import { rejection } from "@hearth/errors";
 import type {
   ConvertedProfile,
   PartAction,
-  ProfilePart,
+  ServicePart,
   ProfileRejection,
   SkippedProfile,
 } from "@hearth/formats/otlp";
@@ -26,7 +26,7 @@ import type { Relabel } from "../pprof/prepare-input.ts";
 import { keepsSampleType } from "../pprof/sample-types.ts";
 
 /**
- * What quotas and sampling (keeping only a share of the profiles) have decided for a profile in an
+ * The decision of quotas and sampling (keeping only a share of the profiles) for a profile in an
  * OTLP export: keep it, strip it to its totals, drop it or reject it. A profile that covers several
  * services gets a separate decision for each service.
  */
@@ -64,7 +64,7 @@ export class ExportEvaluator {
     return this.#rules.metering !== undefined || this.#rules.sampleType !== undefined;
   }
 
-  evaluate({ index, labels, sampleType, sampleCount }: ProfilePart): PartAction {
+  evaluate({ index, labels, sampleType, sampleCount }: ServicePart): PartAction {
     const decision = this.#rules.metering?.(labels);
     if (decision)
       this.evaluated.push({ index, profileName: labelValue(labels, "__name__"), sampleCount, decision });

@@ -181,7 +181,7 @@ export interface FileContent {
   readonly length: number;
 }
 
-/** What an object is written from. */
+/** The content of a new object, in memory or in a local file. */
 export type ObjectContent = Uint8Array | FileContent;
 
 /** Splits content into slices, yielding to the event loop between slices. */

@@ -1,5 +1,5 @@
 /**
- * What only the leader does: taking over, committing entries, changing members, and stepping down.
+ * The leader's duties: taking over, committing entries, changing members, and stepping down.
  */
 import { invariant } from "@hearth/errors";
 import { isQuorum, quorumIndex } from "./quorum.ts";

@@ -22,7 +22,7 @@ const MIN_READ_ROWS = 500;
 
 export interface TopOptions {
   /**
-   * What to rank: call pairs (a function of the user's own code and what it calls), libraries, or
+   * The list ranks call pairs (a function of the user's own code and its callee), libraries, or
    * functions by self value or by total.
    */
   readonly list: "calls" | "libraries" | "self" | "total";

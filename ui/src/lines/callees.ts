@@ -9,7 +9,7 @@ export type Version = Json<VersionLines>;
 
 export type EvaluatedEvent = Pick<ChangeEvent, "finding" | "release">;
 
-/** What is needed to tell whether the calls in one version of a function are new or regressed. */
+/** The context for telling whether the calls in one version of a function are new or regressed. */
 export interface CallContext {
   readonly version: Version;
   /** The version before it, if the selection has one with this function. */

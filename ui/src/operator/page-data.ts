@@ -1,4 +1,4 @@
-/** What the server sends to the operator pages: with the HTML page, or as JSON from the same URL. */
+/** The server sends this data to the operator pages, in the HTML or as JSON from the same URL. */
 
 /** Says which page to render. The server embeds it in the HTML page. */
 export type OperatorPage =

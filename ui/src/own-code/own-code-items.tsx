@@ -9,7 +9,7 @@ import { setOwnCode } from "./own-code-prefixes.ts";
 /** Menu items that mark a function's package or file, or nearby code, as the user's or not. */
 export function OwnCodeItems({ name, origin }: { readonly name: string; readonly origin: Origin }): VNode[] {
   if (origin === "standard" || origin === "runtime" || !may("edit")) return [];
-  // What the items would make of the code, which is the opposite of what it is now.
+  // The items reverse the origin: a library becomes own code, and own code a library.
   const isOwn = origin === "library";
   const save = (prefix: string): void =>
     void setOwnCode(prefix, isOwn).then(

@@ -7,7 +7,7 @@ import { installedPackageOf, stablePath } from "./source-path.ts";
 export const SHADING = /^(?:\w{4,}\.(?=(?:com|org|net|jakarta)\.)|[\w.]*\.shaded\.)/u;
 
 /**
- * What a prefix says about the code that it matches. Without a sign, it is the `only` own code.
+ * The effect of a prefix on the code that it matches. Without a sign, that is the `only` own code.
  * With a leading `+`, it is `own` code in addition to the rest, and with `-`, it is `foreign`.
  */
 export type PrefixEffect = "only" | "own" | "foreign";

@@ -40,7 +40,7 @@ export interface ColumnType {
   readonly type: "INT32" | "DOUBLE";
 }
 
-/** What a reader must know about a row group in order to do without the footer. */
+/** Describes a row group well enough to read it without Parquet's footer. */
 export interface RowGroupShape {
   /** The name of the section, used in error messages. */
   readonly section: string;

@@ -15,7 +15,7 @@ import { isReadWhole } from "./source-reader.ts";
 import { finestRetainedCount } from "../subsamples/write-subsamples.ts";
 import type { BlockKind } from "../block-kind.ts";
 
-/** What the prediction needs to know about a source. */
+/** The sizes of a source block, from which the memory of a merge is predicted. */
 export interface SourceCounts {
   readonly kind: BlockKind;
   readonly sizeBytes: number;

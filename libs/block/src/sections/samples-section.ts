@@ -13,7 +13,7 @@ import { decodeRowGroup, onlyRowGroup, type ColumnType } from "../codec/parquet-
 import type { ParquetColumn } from "../codec/parquet-writer.ts";
 import type { StoredRows } from "./profiles-section.ts";
 
-/** What is needed to decode the pages of a dataset. */
+/** The context that is needed to decode the pages of a dataset's samples. */
 export interface PagedDataset {
   readonly stored: StoredRows;
   readonly stacktraceCount: number;

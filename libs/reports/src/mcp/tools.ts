@@ -22,7 +22,7 @@ import {
 } from "../index.ts";
 import * as z from "zod";
 
-/** What a tool of the Model Context Protocol (MCP) server needs for one call. */
+/** The context of one call to a tool of the Model Context Protocol (MCP) server. */
 export interface ToolContext {
   readonly server: Server;
   readonly nowMs: number;

@@ -66,7 +66,7 @@ const LAYER_BYTES = { tcp: 8 << 10, tls: 32 << 10, http1: 12 << 10, http2: 32 <<
 const REQUEST_BYTES = 20 << 10;
 /** An HTTP/2 request with a body takes this much more, mostly for the stages of an RPC. */
 const STREAMED_BODY_BYTES = 44 << 10;
-/** What a header takes besides its text. */
+/** The memory that a header takes besides its text. */
 const HEADER_BYTES = 64;
 
 /**

@@ -92,7 +92,7 @@ function memoryLimitError(
     { retryAfterMs: RETRY_AFTER_MS },
   );
 }
-/** What a waiting request holds in the buffers of Node and of the kernel. */
+/** The memory that a waiting request holds in the buffers of Node and of the kernel. */
 const SOCKET_BYTES = 3 * READ_BYTES;
 /** The fraction of the limit that the buffers of waiting requests may take. */
 const WAITING_FRACTION = 0.5;

@@ -19,8 +19,8 @@ export function refOf({ id, tenant, shard, kind, sizeBytes }: BlockRef): BlockRe
 }
 
 /**
- * What the state machine needs to know about a job's source in order to size the job, and to
- * check its outputs.
+ * Summarizes a source block, so that the state machine can size a compaction job and check its
+ * outputs.
  */
 export interface BlockSummary extends BlockRef {
   readonly minTimeMs: number;

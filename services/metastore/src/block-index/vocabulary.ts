@@ -15,7 +15,7 @@ export interface ServiceNames {
   listBytes: number;
 }
 
-/** What a vocabulary holds for one tenant. */
+/** One tenant's entries in a vocabulary. */
 export interface TenantNames {
   readonly services: Map<string, ServiceNames>;
   sizeBytes: number;

@@ -8,7 +8,7 @@ const NONE: readonly Deletion[] = [];
  * and maintains a digest (a hash by which nodes compare their state) of them.
  */
 export class DeletionTable {
-  /** The deletions that are in force, keyed by deletion number and kept in ascending order. */
+  /** The deletions that are in force, by number, in the order in which they came into force. */
   readonly #inForce = new Map<number, Deletion>();
   readonly #byTenant = new Map<string, readonly Deletion[]>();
   /** The deletions that are no longer in force, in the order in which they ended. */
@@ -38,7 +38,10 @@ export class DeletionTable {
     return this.#inForce.size;
   }
 
-  /** Returns the deletions that are in force, in ascending order of deletion number. */
+  /**
+   * Returns the deletions in the order in which they came into force. That is not always the order
+   * of their numbers, because a restored block can put an ended deletion back into force.
+   */
   inForce(): IterableIterator<Deletion> {
     return this.#inForce.values();
   }
@@ -49,8 +52,8 @@ export class DeletionTable {
   }
 
   /**
-   * Yields all deletions. The deletions in force come first, sorted by number, followed by the
-   * ended deletions in the order in which they ended.
+   * Yields the deletions in force, and then the ended ones in the order in which they ended. A
+   * snapshot keeps this order, so it is the same on every node.
    */
   *all(): Generator<Deletion> {
     yield* this.#inForce.values();

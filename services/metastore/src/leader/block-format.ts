@@ -9,7 +9,7 @@ export interface BlockReader {
   readonly blockFormat: number;
 }
 
-/** What a node knows about the other processes that read blocks. */
+/** The other processes that read blocks, as far as this node knows them. */
 export interface BlockReaders {
   /** Includes processes whose recent heartbeats are missing, because they may only be cut off. */
   readonly heard: readonly BlockReader[];

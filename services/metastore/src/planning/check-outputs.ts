@@ -3,7 +3,7 @@ import type { JobCompacted } from "@hearth/proto/hearth/metastore/v1";
 import type { BlockSummary } from "../block-index/block-ref.ts";
 import type { CompactionJob } from "../compaction/job-table.ts";
 
-/** What is compared between the sources and the outputs. */
+/** The fields of a block in which a job's sources and its outputs are compared. */
 interface CheckedRows extends Omit<BlockSummary, "datasets"> {
   readonly datasets: readonly { readonly tenant: string; readonly profileCount: number }[];
 }

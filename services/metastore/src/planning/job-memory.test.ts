@@ -7,7 +7,7 @@ import { DeletingState } from "../../test/support/deleting-state.ts";
 
 const MIB = 2 ** 20;
 const DAY_END_MS = START_MS + 24 * 3_600_000;
-/** What a job may take in a process of 512 MiB. */
+/** The memory that a job may take in a process of 512 MiB. */
 const SMALL_MIB = 224;
 const random = seededRandom(5);
 

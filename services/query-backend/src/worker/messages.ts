@@ -3,7 +3,7 @@ import type { TaskCall } from "@hearth/worker-pool";
 import type { PackedBlocks } from "./block-exchange.ts";
 import type { SharedBudget } from "./thread-caches.ts";
 
-/** What the main thread asks of a query worker. */
+/** A call from the main thread to a query worker. */
 export type WorkerCall = LeafCall | SweepCall | PoolCall;
 
 /** Executes a leaf (a backend's share of a query). The worker replies with a {@link LeafReply}. */

@@ -64,7 +64,7 @@ const KEPT_SHARE = 1 / 8;
 /** Sizes are stored in this unit, so that they fit into 32 bits. */
 const UNIT_BYTES = 1024;
 
-/** What a thread needs to join a {@link CacheBudget}. It can be sent with `postMessage`. */
+/** With this, a thread joins a {@link CacheBudget}. It can be sent with `postMessage`. */
 export interface SharedBudget {
   readonly totalBytes: number;
   readonly words: Int32Array<SharedArrayBuffer>;

@@ -23,7 +23,7 @@ export interface ScrapeTask extends Download {
   readonly timeMs: number;
   readonly intervalMs: number;
   /**
-   * What the values cover: the seconds that this request recorded (`Recording`), the program's
+   * The values cover the seconds that this request recorded (`Recording`), the program's
    * whole life (`totals`), or the time since the previous scrape (`deltas`).
    */
   readonly valueKind: Recording | "totals" | "deltas";

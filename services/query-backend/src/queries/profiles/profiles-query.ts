@@ -34,8 +34,8 @@ interface Profile {
 }
 
 /**
- * Collects the profiles that have selected samples. Rows with the same type and ID are one profile,
- * because that is what a query for the ID selects.
+ * Collects the profiles that have selected samples. Sample labels split a profile into several rows,
+ * which are joined again by their type, ID and time.
  */
 export class ProfileList {
   readonly #counter = new ProfileCounter();

@@ -45,7 +45,7 @@ export interface ReducedFunctions {
   readonly graphs: Partial<Record<keyof Graphs, Reports>>;
 }
 
-/** What {@link overviewOf} learns from a first look at the largest nodes of the call tree. */
+/** The result of {@link overviewOf}: a first look at the largest nodes of the call tree. */
 export interface Overview {
   /** See `TotalsQuery.pair_rules`. */
   readonly rules: Record<string, string>;

@@ -20,7 +20,7 @@ export interface TreeSelection {
   readonly proration?: Proration | undefined;
 }
 
-/** What is requested for each compared selection. See `TreeQuery` in `query.proto`. */
+/** The parameters of the query for each compared selection. See `TreeQuery` in `query.proto`. */
 export type TreeParameters = Pick<
   MessageInitShape<typeof TreeQuerySchema>,
   "view" | "path" | "byService" | "totals" | "flameGraph"

@@ -142,7 +142,9 @@ export class RaftCore {
   }
 
   /**
-   * Starts a linearizable read. The result is delivered in a later {@link Ready}.
+   * Starts a linearizable read (Raft thesis §6.4). The result is delivered in a later
+   * {@link Ready}. A follower forwards the read to the leader, and gets no result at all if the
+   * request or the response is dropped.
    *
    * @param readId - an ID that this process has never used before. A retry also needs a new ID.
    */
@@ -150,7 +152,7 @@ export class RaftCore {
     return this.#raft.halt ? "no-leader" : startRead(this.#raft, readId);
   }
 
-  /** Starts transferring leadership to `target`. */
+  /** Starts transferring leadership to `target` (Raft thesis §3.10). */
   transfer(target: NodeId): TransferRejection | undefined {
     return this.#raft.halt ? "not-leader" : startTransfer(this.#raft, target);
   }

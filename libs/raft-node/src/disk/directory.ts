@@ -5,6 +5,9 @@ import { makeFolders } from "@hearth/runtime";
 /**
  * A file system directory, with explicit control over when changes become durable. Tests substitute
  * a fake implementation to simulate crashes, torn writes and corruption.
+ *
+ * If the disk fails, the methods of the directory and of its files throw Node's system errors,
+ * which have a `code` such as `ENOSPC`. They are not converted to `DiskError`.
  */
 export interface Directory {
   /** Returns the names of the files in the directory, in sorted order. */
@@ -40,7 +43,11 @@ export interface DirectoryFile extends AsyncDisposable {
   sync(): Promise<void>;
 }
 
-/** Opens the folder at `path`, creating it if necessary. */
+/**
+ * Opens the folder at `path`, creating it if necessary.
+ *
+ * @throws the system error from `mkdir` if the folder cannot be created.
+ */
 export async function openDirectory(path: string): Promise<Directory> {
   await makeFolders(path, 0o700);
   return new NodeDirectory(path);

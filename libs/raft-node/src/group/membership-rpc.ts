@@ -68,12 +68,15 @@ export class MembershipClient {
    * Calls the membership service on a peer.
    *
    * @param name - the peer's Raft address, as `host:port`.
+   * @throws {UnavailableError} if the peer is unreachable or still starting.
+   * @throws {DomainError} if the peer returns another error, or if the call times out. The default
+   *   timeout is 2 seconds.
    */
   call<T>(name: string, request: (client: Client<typeof RaftMembershipService>) => Promise<T>): Promise<T> {
     return callPeer(RaftMembershipService, { ...this.#credentials, name }, request);
   }
 
-  /** Requests the state of each peer. */
+  /** Requests the state of each peer. If a request fails, that peer is reported as `silent`. */
   async statesOf(names: readonly string[]): Promise<ReadonlyMap<string, PeerState>> {
     const states = await Promise.all(names.map(async (name) => [name, await this.#stateOf(name)] as const));
     return new Map(states);

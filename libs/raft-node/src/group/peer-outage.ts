@@ -58,6 +58,11 @@ export class PeerOutage {
     return this.#sinceMs !== undefined && clock.monotonicMs() - this.#sinceMs >= ELECTION_MS && !hasLeader();
   }
 
+  /**
+   * Probes the voters periodically while this node has no leader, to keep `isProven` up to date.
+   *
+   * @throws the abort reason when `stop` is aborted. The promise never resolves.
+   */
   async watchUntil(stop: AbortSignal): Promise<void> {
     const { clock, hasLeader, probe } = this.#deps;
     for (;;) {

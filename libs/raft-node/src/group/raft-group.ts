@@ -148,6 +148,9 @@ export class RaftGroup<Result> implements AsyncDisposable {
    * starting for the first time, this method waits for the peers to respond.
    *
    * @throws {KvLockedError} if another process is using the files.
+   * @throws {FailedPreconditionError} if the node cannot listen on its address, if the configured
+   *   initial peers differ from those that formed the group, or if a snapshot has an unsupported
+   *   version or needs more memory.
    * @throws if a disk operation fails or `signal` is aborted.
    */
   async start(signal: AbortSignal): Promise<void> {

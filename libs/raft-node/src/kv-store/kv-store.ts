@@ -17,6 +17,8 @@ export interface KvScan extends AsyncDisposable {
   /**
    * Returns the next batch of at most `maxCount` entries, or an empty array once the scan is
    * complete.
+   *
+   * @throws LevelDB's own error if the read fails.
    */
   next(maxCount: number): Promise<readonly KvEntry[]>;
 }
@@ -25,7 +27,11 @@ export interface KvScan extends AsyncDisposable {
  * An ordered, durable key-value store that offers only the operations needed by a write-ahead log.
  */
 export interface KvStore extends AsyncDisposable {
-  /** Returns the value stored under `key`, or undefined if the key does not exist. */
+  /**
+   * Returns the value stored under `key`, or undefined if the key does not exist.
+   *
+   * @throws LevelDB's own error if the read fails.
+   */
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
   /**
    * Applies a batch of writes atomically. The writes are durable once the promise resolves. Batches

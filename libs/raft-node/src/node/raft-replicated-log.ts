@@ -110,6 +110,8 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
    * set to `corrupt` and no error is thrown.
    *
    * @throws {KvLockedError} if another process is using the files.
+   * @throws {FailedPreconditionError} if the configured initial peers differ from those that formed
+   *   the group, or if a snapshot has an unsupported version or needs more memory.
    * @throws if a disk operation fails.
    */
   async start(): Promise<void> {

@@ -11,6 +11,8 @@ export interface ReplicatedLog<Result> {
    * in the order in which they were proposed.
    *
    * @returns the result of applying the command.
+   * @throws {NotLeaderError} if this node is not the leader, or is transferring leadership. The
+   *   command has not been appended.
    * @throws {UnavailableError} if this node cannot accept proposals, or if the outcome is unknown.
    *   The command may still take effect, so retry with the same request ID.
    * @throws {ResourceExhaustedError} if there are too many uncommitted proposals, or if proposals
@@ -26,10 +28,21 @@ export interface ReplicatedLog<Result> {
    *
    * @returns the last applied index.
    * @throws {UnavailableError} if this node cannot confirm that its state is current.
+   * @throws the abort reason if `signal` is aborted. The signal needs a deadline, because a
+   *   follower does not repeat a request that the leader leaves unanswered.
    */
   readIndex(signal: AbortSignal): Promise<number>;
   status(): LogStatus;
-  /** Writes a snapshot of the current state, and removes log entries that are no longer needed. */
+  /**
+   * Writes a snapshot of the current state, and removes log entries that are no longer needed. It
+   * does nothing if the latest snapshot is up to date, if another one is being written or
+   * installed, or if the node is not running.
+   *
+   * @throws {DataLossError} if the new snapshot is corrupt when it is read back.
+   * @throws {KvWriteError} if the log entries cannot be removed. The role then becomes `failed`.
+   * @throws the abort reason if `signal` is already aborted. A later abort has no effect.
+   * @throws if a disk operation fails, or if the log is closed while the snapshot is being written.
+   */
   takeSnapshot(signal: AbortSignal): Promise<void>;
 }
 
@@ -97,6 +110,8 @@ export interface StateRestore {
    * Adds the next frame of the snapshot.
    *
    * @throws {DataLossError} if the frame is invalid.
+   * @throws {FailedPreconditionError} if the snapshot has an unsupported version or needs more
+   *   memory. Recovery then fails instead of treating the snapshot as corrupt.
    */
   add(frame: Uint8Array): void;
   /**

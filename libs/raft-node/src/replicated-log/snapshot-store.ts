@@ -25,7 +25,7 @@ export interface SnapshotSource extends AsyncDisposable {
 
 /**
  * Manages a directory of snapshots. Each snapshot is a single file, named after the index of the
- * last log entry it includes.
+ * last log entry it includes. All methods pass on the system errors of the {@link Directory}.
  */
 export class SnapshotStore {
   readonly #directory: Directory;
@@ -67,6 +67,8 @@ export class SnapshotStore {
    * @param bytesPerSecond - the maximum write rate. The limit keeps the snapshot from slowing down
    *   log writes on the same disk.
    * @returns the size of the file in bytes.
+   * @throws {DataLossError} if the file is corrupt when it is read back.
+   * @throws the abort reason if `signal` is aborted while the frames are being written.
    */
   async write(
     header: SnapshotHeader,
@@ -96,6 +98,8 @@ export class SnapshotStore {
    * Opens a snapshot so that it can be sent to another node, or returns undefined if the snapshot
    * does not exist. The open file remains readable even if the snapshot is pruned during the
    * transfer.
+   *
+   * @throws {DataLossError} if the snapshot's header is corrupt.
    */
   async openForSending(index: number): Promise<SnapshotSource | undefined> {
     const file = await this.#directory.open(fileName(index));

@@ -199,7 +199,11 @@ export function debugInfoPrefix(tenant: string): string {
   return `${DEBUG_INFO_PREFIX}${checkTenant(tenant)}/`;
 }
 
-/** Returns the prefix of the objects that hold the debug information of one binary. */
+/**
+ * Returns the prefix of the objects that hold the debug information of one binary.
+ *
+ * @throws {InvalidArgumentError} if the tenant is invalid, or the build ID is not normalized.
+ */
 export function debugInfoFolder({ tenant, buildId }: BuildLocation): string {
   if (normalizeBuildId(buildId) !== buildId) throw new InvalidArgumentError("invalid build ID");
   return `${debugInfoPrefix(tenant)}${buildId}/`;

@@ -16,7 +16,7 @@ import { ALLOC_SPACE } from "../../interop/scraping/allocator.ts";
 import { AgingLoad } from "./aging-load.ts";
 import type { Caller } from "./caller.ts";
 import { type Day, type Span } from "./day.ts";
-import { LAST_WAVE_HOUR, pushFleet, SLOW_SERVICE } from "./fleet.ts";
+import { LAST_STAGE_HOUR, pushFleet, SLOW_SERVICE } from "./fleet.ts";
 import { type Program, RELEASE_HOUR, runReleases } from "./programs.ts";
 import { RETENTION_HOURS, type Tenant } from "./settings.ts";
 import type { Site } from "./site.ts";
@@ -149,7 +149,7 @@ async function slowJavaRelease({ day, callers: { apps } }: World): Promise<strin
 async function fleetRollouts({ day, callers: { fleet } }: World): Promise<string> {
   const [count, minutes] = await Promise.all([
     pushFleet(fleet, day),
-    minutesUntilFound(fleet, SLOW_SERVICE, day, LAST_WAVE_HOUR),
+    minutesUntilFound(fleet, SLOW_SERVICE, day, LAST_STAGE_HOUR),
     day.every(MINUTE_MS, async () => {
       const blamed = await blamedReleases(fleet);
       assert.deepEqual(
@@ -158,7 +158,7 @@ async function fleetRollouts({ day, callers: { fleet } }: World): Promise<string
       );
     }),
   ]);
-  return `In ${count} profiles, only the slow release was blamed, within ${minutes} minutes of its last wave.`;
+  return `In ${count} profiles, only the slow release was blamed, within ${minutes} minutes of the last stage of its rollout.`;
 }
 
 /** The archive has a rollup that keeps being replaced, and the fleet has fresh segments. */

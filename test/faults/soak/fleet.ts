@@ -12,13 +12,13 @@ import type { Day } from "./day.ts";
 
 /** The releases of the other services are harmless. */
 export const SLOW_SERVICE = "relay";
-export const LAST_WAVE_HOUR = 13;
+export const LAST_STAGE_HOUR = 13;
 
 const INTERVAL_MS = 15_000;
 const CANARY_HOUR = 9;
 const REGIONS = [
   { region: "eu", releaseHour: 11, quietEndpoint: 1 },
-  { region: "us", releaseHour: LAST_WAVE_HOUR, quietEndpoint: 2 },
+  { region: "us", releaseHour: LAST_STAGE_HOUR, quietEndpoint: 2 },
 ] as const;
 
 interface Pod {

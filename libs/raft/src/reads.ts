@@ -28,7 +28,7 @@ export function startRead(raft: RaftState, readId: number): ReadRejection | unde
 
 /**
  * Handles a read request forwarded by a follower. If the read queue is full, we drop the request
- * and rely on the follower to retry.
+ * like a lost message. The follower's client then times out, and tries again.
  */
 export function stepReadIndex(raft: RaftState, { from, bootId, readId }: ReadIndex): void {
   if (raft.role === "leader") queueRead(raft, { node: from, bootId, readId });

@@ -1,7 +1,7 @@
 import { commandLine } from "@hearth/config";
 import { diskErrorOf, ResourceExhaustedError, RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
 import { defaultRaftSettings, type Alarm, type LogEntry, type RaftStatus } from "@hearth/raft";
-import { scaledLimit, untilAborted, type Clock, type Random } from "@hearth/runtime";
+import { scaledLimit, Semaphore, untilAborted, type Clock, type Random } from "@hearth/runtime";
 
 import {
   markDiverged,
@@ -95,6 +95,9 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   #isCutOffFromDisk = false;
   /** The reason why proposals are temporarily suspended, if they are. */
   #suspension: string | undefined;
+  /** An operator may ask for a snapshot while a scheduled one is being written. */
+  readonly #snapshots = new Semaphore(1);
+  #snapshotStartMs = 0;
   #bytesSinceSnapshot = 0;
   /** Called when the node's status changes or when the log fails permanently. */
   #onChange: (() => void) | undefined;
@@ -255,20 +258,18 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
     return { entryCount: appliedIndex - snapshotIndex, sizeBytes: this.#bytesSinceSnapshot };
   }
 
-  async takeSnapshot(signal: AbortSignal): Promise<void> {
-    const node = this.#node;
-    if (!node || this.#problem !== undefined) return;
-    signal.throwIfAborted();
-    const startMs = this.#deps.clock.monotonicMs();
-    const bytesBefore = this.#bytesSinceSnapshot;
-    this.#snapshotStartMs = startMs;
-    await new Promise<void>((resolve, reject) => {
-      node.takeSnapshot((error) => (error === undefined ? resolve() : reject(error)));
-    });
-    this.#bytesSinceSnapshot -= bytesBefore;
+  takeSnapshot(signal: AbortSignal): Promise<void> {
+    return this.#snapshots.run(async () => {
+      const node = this.#node;
+      if (!node || this.#problem !== undefined) return;
+      const bytesBefore = this.#bytesSinceSnapshot;
+      this.#snapshotStartMs = this.#deps.clock.monotonicMs();
+      await new Promise<void>((resolve, reject) => {
+        node.takeSnapshot((error) => (error === undefined ? resolve() : reject(error)));
+      });
+      this.#bytesSinceSnapshot -= bytesBefore;
+    }, signal);
   }
-
-  #snapshotStartMs = 0;
 
   /** Waits for pending operations to finish, then closes the files. */
   async [Symbol.asyncDispose](): Promise<void> {

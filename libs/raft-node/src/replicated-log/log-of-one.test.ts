@@ -227,6 +227,16 @@ describe("snapshots of the log", () => {
     expect(node.snapshots.names()).toEqual(names);
   });
 
+  it("are written one after the other if they are requested together", async () => {
+    const node = await startedNode();
+    await node.propose("command");
+    const [first, second] = [node.takeSnapshot(), node.takeSnapshot()];
+    await second;
+    expect(node.log.status().snapshotIndex).toBe(node.log.status().appliedIndex);
+    await first;
+    expect(node.log.sinceSnapshot).toEqual({ entryCount: 0, sizeBytes: 0 });
+  });
+
   it("contain the state at a single index, even if commands are applied meanwhile", async () => {
     const node = await startedNode();
     for (let n = 0; n < 5; n++) await node.propose(`before ${n}`);

@@ -35,12 +35,12 @@ export interface ReplicatedLog<Result> {
   status(): LogStatus;
   /**
    * Writes a snapshot of the current state, and removes log entries that are no longer needed. It
-   * does nothing if the latest snapshot is up to date, if another one is being written or
-   * installed, or if the node is not running.
+   * first waits for any snapshot that is being written. It does nothing if the latest snapshot is
+   * up to date, if one is being installed, or if the node is not running.
    *
    * @throws {DataLossError} if the new snapshot is corrupt when it is read back.
    * @throws {KvWriteError} if the log entries cannot be removed. The role then becomes `failed`.
-   * @throws the abort reason if `signal` is already aborted. A later abort has no effect.
+   * @throws the abort reason if `signal` aborts before the writing starts.
    * @throws if a disk operation fails, or if the log is closed while the snapshot is being written.
    */
   takeSnapshot(signal: AbortSignal): Promise<void>;

@@ -119,7 +119,9 @@ async function live(node: SimulatedNode, random: Random, facts: LifeFacts): Prom
         () => {},
       );
     }
-    await turns(Math.floor(random.next() * 60));
+    // Without some long rounds, the crash would nearly always come before a snapshot is complete.
+    const maxTurns = random.next() < 0.1 ? 600 : 60;
+    await turns(Math.floor(random.next() * maxTurns));
   }
   return proposed;
 }

@@ -22,15 +22,19 @@ import { showToast } from "../controls/toast.tsx";
 import { ruler, ruleStore } from "../rules/rule-clients.ts";
 import { Row, Rows, Section } from "./section.tsx";
 
-/**
- * Matches a quoted label set. In a message, it would bury the actual problem, so it is abbreviated.
- * The labels are listed under "Sender and labels" instead.
- */
-const LABEL_SET = /'\{.*\}'/su;
-
 const limitsClient = createClient<typeof LimitsService>("hearth.v1.LimitsService");
 
 const REFRESH_MS = 15_000;
+
+/**
+ * Abbreviates the quoted label set in a message, where it would bury the actual problem. The labels
+ * are listed under "Sender and labels" instead.
+ */
+function withoutLabelSet(message: string): string {
+  const start = message.indexOf("'{");
+  const end = message.lastIndexOf("}'");
+  return start < 0 || end < start ? message : `${message.slice(0, start)}{…}${message.slice(end + 2)}`;
+}
 
 export function Rejections({ arrivals = [], nowMs }: Arrivals): VNode {
   const { multitenancyEnabled, tenant } = useConfig();
@@ -46,7 +50,7 @@ export function Rejections({ arrivals = [], nowMs }: Arrivals): VNode {
           {!isRejected(each) && " (dropped)"}
         </b>
         <p>
-          {each.problem?.replace(LABEL_SET, "{…}")}
+          {withoutLabelSet(each.problem ?? "")}
           {each.remedy && `; ${each.remedy}`}
         </p>
         <code class="quiet">{each.setting}</code>

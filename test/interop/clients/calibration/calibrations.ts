@@ -120,8 +120,7 @@ export const CALIBRATIONS: readonly Calibration[] = [
     }),
     commands: ["target/debug/program"],
     env: { _RJEM_MALLOC_CONF: "prof:true,prof_active:true" },
-    // The SDK drops samples while it prepares an upload.
-    measures: [{ ...CPU, pointTolerance: 0.45 }, HEAP],
+    measures: [CPU, HEAP],
   },
 ];
 

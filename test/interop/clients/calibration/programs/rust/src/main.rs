@@ -3,6 +3,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{env, error::Error, hint::black_box, process, thread};
 
+use libc::{CLOCK_PROCESS_CPUTIME_ID, CLOCK_THREAD_CPUTIME_ID};
 use pyroscope::backend::{jemalloc::jemalloc_backend, pprof_backend};
 use pyroscope::pyroscope::PyroscopeAgentBuilder;
 use tikv_jemallocator::Jemalloc;
@@ -49,7 +50,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             r#"{{"pid":{},"unixMs":{},"cpuNanos":{},"heldBytes":{}}}"#,
             process::id(),
             UNIX_EPOCH.elapsed()?.as_millis(),
-            cpu_time().as_nanos(),
+            cpu_time(CLOCK_PROCESS_CPUTIME_ID).as_nanos(),
             HELD_BYTES.load(Relaxed)
         );
         due += TICK;
@@ -59,20 +60,20 @@ fn main() -> Result<(), Box<dyn Error>> {
 }
 
 fn burn() {
-    let end = cpu_time() + TICK / 10;
-    while cpu_time() < end {
+    let end = cpu_time(CLOCK_THREAD_CPUTIME_ID) + TICK / 10;
+    while cpu_time(CLOCK_THREAD_CPUTIME_ID) < end {
         for i in 0..100_000 {
             black_box(i);
         }
     }
 }
 
-fn cpu_time() -> Duration {
+fn cpu_time(clock: libc::clockid_t) -> Duration {
     let mut time = libc::timespec {
         tv_sec: 0,
         tv_nsec: 0,
     };
     // SAFETY: The pointer is valid for the duration of the call.
-    unsafe { libc::clock_gettime(libc::CLOCK_THREAD_CPUTIME_ID, &mut time) };
+    unsafe { libc::clock_gettime(clock, &mut time) };
     Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }

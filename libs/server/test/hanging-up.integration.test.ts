@@ -10,6 +10,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement } from "@hearth/rpc";
 import { yieldToEventLoop } from "@hearth/runtime";
 
+import { clientSignal, needs, type Routes } from "../src/index.ts";
 import { type RunningServer, startServer } from "./support/start-server.ts";
 
 const PATH = "/querier.v1.QuerierService/LabelNames";
@@ -27,19 +28,21 @@ const reset = ({ socket }: Call): unknown => socket.resetAndDestroy();
 const cancel = ({ stream }: Call): unknown => stream.close?.(constants.NGHTTP2_CANCEL);
 const fail = ({ stream }: Call): unknown => stream.close?.(constants.NGHTTP2_INTERNAL_ERROR);
 
+const HANG_UPS = [
+  { how: "closes its HTTP/1.1 connection", open: openHttp1, hangUp: close },
+  { how: "resets its HTTP/1.1 connection", open: openHttp1, hangUp: reset },
+  { how: "closes its HTTP/2 connection", open: openHttp2, hangUp: close },
+  { how: "resets its HTTP/2 connection", open: openHttp2, hangUp: reset },
+  { how: "cancels its HTTP/2 stream", open: openHttp2, hangUp: cancel },
+  { how: "fails its HTTP/2 stream", open: openHttp2, hangUp: fail },
+];
+
 describe.each([
   { protocol: "Connect", type: "application/proto", body: Buffer.from([0x10, 1]) },
   { protocol: "gRPC", type: "application/grpc", body: EMPTY_FRAME },
   { protocol: "gRPC-Web", type: "application/grpc-web", body: EMPTY_FRAME },
 ])("a client of $protocol leaves no stack trace", ({ type, body }) => {
-  describe.each([
-    { how: "closes its HTTP/1.1 connection", open: openHttp1, hangUp: close },
-    { how: "resets its HTTP/1.1 connection", open: openHttp1, hangUp: reset },
-    { how: "closes its HTTP/2 connection", open: openHttp2, hangUp: close },
-    { how: "resets its HTTP/2 connection", open: openHttp2, hangUp: reset },
-    { how: "cancels its HTTP/2 stream", open: openHttp2, hangUp: cancel },
-    { how: "fails its HTTP/2 stream", open: openHttp2, hangUp: fail },
-  ])("if it $how", ({ open, hangUp }) => {
+  describe.each(HANG_UPS)("if it $how", ({ open, hangUp }) => {
     it.each(["request", "work", "response"])("during the %s", async (phase) => {
       using printed = jest.spyOn(console, "error").mockImplementation(() => undefined);
       const working = Promise.withResolvers<void>();
@@ -68,6 +71,29 @@ describe.each([
     });
   });
 });
+
+it.each(HANG_UPS)(
+  "a request is cancelled and counted as 499 if its client $how",
+  async ({ open, hangUp }) => {
+    const working = Promise.withResolvers<AbortSignal>();
+    const routes: Routes = (app) => {
+      app.post(PATH, needs("none"), async (_, reply) => {
+        working.resolve(clientSignal(reply));
+        await once(reply.raw, "close");
+      });
+    };
+    await using server = await startServer({ routes: [routes] });
+    const socket = connect(server.port, "127.0.0.1");
+    const stream = open(socket, {});
+    stream.on("error", () => undefined).end();
+    const signal = await working.promise;
+    hangUp({ socket, stream });
+    while (await isCallOpen(server)) await yieldToEventLoop();
+    socket.destroy();
+    expect(signal.aborted).toBe(true);
+    expect((await server.registry.expose()).body).toContain('status_code="499"');
+  },
+);
 
 it("a call that fails in Connect's plugin does not look like a success", async () => {
   using _printed = jest.spyOn(console, "error").mockImplementation(() => undefined);

@@ -5,6 +5,8 @@ import type { Clock } from "@hearth/runtime";
 import { startRequestSpan, type RequestSpan } from "@hearth/telemetry";
 import type { FastifyInstance } from "fastify";
 
+import { isFullySent } from "../routing/client-signal.ts";
+
 /**
  * The HTTP status that we record when a client disconnects before the response is complete. The
  * code is borrowed from nginx.
@@ -92,7 +94,7 @@ export function traceRequests(app: FastifyInstance): void {
         attributes: { "http.request.method": request.method, "http.route": route },
       });
       spans.set(request, span);
-      reply.raw.once("close", () => span.end(reply.raw.statusCode));
+      reply.raw.once("close", () => span.end(statusOf(reply.raw)));
     }
     done();
   });
@@ -106,7 +108,7 @@ export function traceRequests(app: FastifyInstance): void {
 }
 
 function statusOf(response: ServerResponse): number {
-  return response.writableFinished ? response.statusCode : CLIENT_CLOSED_REQUEST;
+  return isFullySent(response) ? response.statusCode : CLIENT_CLOSED_REQUEST;
 }
 
 /** Records the request and response sizes, as given by their `content-length` headers. */

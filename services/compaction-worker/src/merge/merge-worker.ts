@@ -4,7 +4,6 @@ import {
   mergeBlocks,
   rollUp,
   unpackBlockMeta,
-  VERIFY_READ_BYTES,
   faultsOfBlock,
   type MergeDeletions,
   type MergeSource,
@@ -61,6 +60,12 @@ export interface MergeTask extends ReadingTask {
   readonly jobMemoryBytes: number;
 }
 
+interface VerifyTask extends ReadingTask {
+  readonly blocks: readonly StoredBlock[];
+  /** How many blocks are read at a time. */
+  readonly concurrency: number;
+}
+
 const deps = { clock: systemClock, random: systemRandom };
 /** This signal is never aborted. The pool cancels a task by terminating its thread instead. */
 const { signal } = new AbortController();
@@ -79,12 +84,11 @@ export const merge = workerTask(async (task: MergeTask) => {
 });
 
 /** Returns the blocks that are missing, corrupt or unreadable. */
-export const verify = workerTask(async (task: ReadingTask & { readonly blocks: readonly StoredBlock[] }) => {
+export const verify = workerTask(async (task: VerifyTask) => {
   lowerThreadPriority(task.niceness);
   const readerOf = openReaders(task);
   const faultsOf = (block: StoredBlock) => faultsOfBlock(readerOf(block), block, signal);
-  const concurrency = task.need.bytes / VERIFY_READ_BYTES;
-  return (await Array.fromAsync(mapAhead(task.blocks, concurrency, faultsOf))).flat();
+  return (await Array.fromAsync(mapAhead(task.blocks, task.concurrency, faultsOf))).flat();
 });
 
 async function mergeInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {

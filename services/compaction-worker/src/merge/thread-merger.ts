@@ -22,8 +22,10 @@ export interface ThreadMergerSettings {
  * temporary files.
  */
 const OUTPUT_MEMORY_BYTES = 16 << 20;
-/** This is enough to verify four blocks at a time. */
-const VERIFY_NEED = { kind: "compaction", bytes: 4 * VERIFY_READ_BYTES } as const;
+/** This many blocks are verified at a time. */
+const VERIFY_CONCURRENCY = 4;
+/** A verification takes about this much memory for its requests, however small the blocks are. */
+const VERIFY_MIN_BYTES = 2 << 20;
 const IDLE_MS = 60_000;
 
 /** Runs merges in worker threads. Canceling a job terminates its thread. */
@@ -84,7 +86,8 @@ export class ThreadMerger implements Merger, AsyncDisposable {
 
   async verify(blocks: readonly StoredBlock[], signal: AbortSignal): Promise<SourceFault[]> {
     using bucket = shareBucket(this.#settings.bucket);
-    const task = { blocks, bucket: bucket.handle, need: VERIFY_NEED, ...this.#pace };
+    const need = predictVerifyMemory(blocks);
+    const task = { blocks, concurrency: VERIFY_CONCURRENCY, bucket: bucket.handle, need, ...this.#pace };
     return await this.#pool.run("verify", task, bucket.transfer, signal, "");
   }
 
@@ -111,6 +114,16 @@ const SERIES_BYTES = 2_400;
 function fairnessKeyOf({ sources }: CompactionJob): string {
   const tenants = new Set(sources.flatMap(({ datasets }) => datasets.map(({ tenant }) => tenant)));
   return tenants.size === 1 ? [...tenants][0]! : "";
+}
+
+/**
+ * Predicts the memory for verifying blocks. Each byte counts twice, because a response arrives in
+ * chunks that are then copied into one buffer.
+ */
+export function predictVerifyMemory(blocks: readonly Pick<StoredBlock, "sizeBytes">[]): MemoryNeed {
+  const totalBytes = blocks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const heldBytes = Math.min(totalBytes, VERIFY_CONCURRENCY * VERIFY_READ_BYTES);
+  return { kind: "compaction", bytes: VERIFY_MIN_BYTES + 2 * heldBytes };
 }
 
 /** Predicts a job's memory. The metastore has sized the job to fit `jobMemoryBytes` if it can. */

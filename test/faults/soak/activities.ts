@@ -73,7 +73,7 @@ async function busyService({ site, day, callers: { shop } }: World): Promise<str
   assert.ok(lastMs > day.endMs - 4 * MINUTE_MS, "the recording rule has stopped");
   const expected = Array.from({ length: (lastMs - day.startMs) / MINUTE_MS }, (_, minute) => ({
     timeMs: day.startMs + (minute + 1) * MINUTE_MS,
-    value: load.nanosPerMinute,
+    value: load.nanosInMinute(minute),
   }));
   assert.deepEqual(samples, expected);
   return `${load.pushedCount} profiles had exact sums in flame graphs, and in ${samples.length} samples of a recording rule. Retention removed the old ones.`;

@@ -53,9 +53,16 @@ export class AgingLoad {
     return this.#acknowledgedMs.length;
   }
 
-  /** The CPU time in a whole minute of profiles. */
-  get nanosPerMinute(): number {
-    return this.#shape.pods * MINUTE_MS * 1e6;
+  /**
+   * Returns the CPU time in a minute of the run, counted from 0. The pods start one after the other,
+   * so the first minute has less.
+   */
+  nanosInMinute(minute: number): number {
+    const endMs = this.#service.headOf(0).timeMs + (minute + 1) * MINUTE_MS;
+    let busyMs = 0;
+    for (let pod = 0; pod < this.#shape.pods; pod++)
+      busyMs += Math.min(MINUTE_MS, endMs - this.#service.headOf(pod).timeMs);
+    return busyMs * 1e6;
   }
 
   /** Pushes each profile at the end of its interval, without waiting for earlier ones. */

@@ -17,9 +17,10 @@ const RELEASES = [
 
 /**
  * On a small machine, the programs must not take the processors from the cluster. Each runs in a
- * session of its own, and many kernels share time between sessions first.
+ * session of its own, and many kernels share time between sessions first. With a niceness of 10, the
+ * four programs together would outweigh a query thread, which has 5.
  */
-const LOW_PRIORITY = "renice -n 10 $$; echo 10 > /proc/self/autogroup || true";
+const LOW_PRIORITY = "renice -n 15 $$; echo 15 > /proc/self/autogroup || true";
 
 export interface Program {
   readonly service: string;

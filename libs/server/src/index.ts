@@ -45,5 +45,5 @@ export type { TlsSource } from "./connections/tls-acceptor.ts";
 export { CertificateFiles, type CertificateSettings, TlsMetrics } from "./tls/certificate-files.ts";
 export { handshakeOptions, httpTlsSettings } from "./tls/http-tls-settings.ts";
 export { metastoreCheck, componentCheck, storageCheck } from "./operations/dependency-checks.ts";
-export { clientSignal } from "./routing/client-signal.ts";
+export { clientSignal } from "./observation/client-signal.ts";
 export { gatewayService } from "./routing/gateway.ts";

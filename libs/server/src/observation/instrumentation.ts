@@ -5,7 +5,7 @@ import type { Clock } from "@hearth/runtime";
 import { startRequestSpan, type RequestSpan } from "@hearth/telemetry";
 import type { FastifyInstance } from "fastify";
 
-import { isFullySent } from "../routing/client-signal.ts";
+import { isFullySent } from "./client-signal.ts";
 
 /**
  * The HTTP status that we record when a client disconnects before the response is complete. The

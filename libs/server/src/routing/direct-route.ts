@@ -24,7 +24,7 @@ import { dropOverlongTimeouts } from "./normalize-request.ts";
 import { countRequest, type RequestCounting, routeLabel } from "../observation/instrumentation.ts";
 import { connectFailure, noteFailure } from "../observation/observed-requests.ts";
 import { readBody } from "../limits/read-body.ts";
-import { clientSignal } from "./client-signal.ts";
+import { clientSignal } from "../observation/client-signal.ts";
 import type { RpcRoutesOptions } from "./rpc-routes.ts";
 
 const CONTENT_TYPE = "application/proto";

@@ -36,13 +36,19 @@ export class Caller {
     this.requestCount++;
     const giveUpMs = systemClock.nowMs() + GIVE_UP_MS;
     for (;;) {
+      const sentMs = systemClock.nowMs();
       const { status, text, warning } = await this.#client.call(path, body);
       const isComplete = warning === undefined || HARMLESS_WARNINGS.test(warning);
       if (status === 200 && isComplete) return text;
       const message = `${path.split("?")[0]} got ${status}: ${warning ?? text.slice(0, 300)}`;
       const isInvalid = typeof status === "number" && status >= 400 && status < 500 && status !== 429;
       if (isInvalid || systemClock.nowMs() > giveUpMs) throw new Error(message);
-      this.failures.push({ timeMs: systemClock.nowMs(), source: this.#client.options.tenant!, message });
+      this.failures.push({
+        sentMs,
+        timeMs: systemClock.nowMs(),
+        source: this.#client.options.tenant!,
+        message,
+      });
       await this.#client.pause(RETRY_PAUSE_MS);
     }
   }

@@ -40,6 +40,17 @@ describe("a fault from second 100 to 110", () => {
       typeof line === "string" ? line : JSON.stringify({ ts: new Date(second * 1000), msg: "m", ...line });
     expect(unexplained(errorsIn(`${text}\n`, "metastore-0"), [fault])).toHaveLength(isExplained ? 0 : 1);
   });
+
+  it.each([
+    { sent: 105, failed: 135, isExplained: true },
+    { sent: 115, failed: 125, isExplained: true },
+    { sent: 115, failed: 135, isExplained: false },
+    { sent: 70, failed: 99, isExplained: false },
+  ])("explains a request from $sent to $failed: $isExplained", ({ sent, failed, isExplained }) => {
+    const fault: InjectedFault = { name: "a fault", kind: "outage", startMs: 100_000, endMs: 110_000 };
+    const request = { sentMs: sent * 1000, timeMs: failed * 1000, source: "shop", message: "m" };
+    expect(unexplained([request], [fault])).toHaveLength(isExplained ? 0 : 1);
+  });
 });
 
 it.each([30, 120, 600])("a day of %d minutes has a fault every few minutes, and a calm end", (minutes) => {

@@ -24,6 +24,8 @@ export type InjectedFault = Pick<Fault, "name" | "kind"> & Span;
 /** A failed request, or an error in a log. */
 export interface Incident {
   readonly timeMs: number;
+  /** When a failed request was sent. A slow one can meet a fault, and end long after it. */
+  readonly sentMs?: number;
   /** The tenant or the process. */
   readonly source: string;
   readonly message: string;
@@ -66,8 +68,10 @@ export function planFaults(day: Day): { readonly atMs: number; readonly fault: F
 export function unexplained(incidents: readonly Incident[], faults: readonly InjectedFault[]): Incident[] {
   const harmful = faults.filter(({ kind }) => kind !== "restart");
   return incidents.filter(
-    ({ timeMs }) =>
-      !harmful.some(({ startMs, endMs }) => timeMs >= startMs && timeMs <= endMs + AFTERMATH_MS),
+    ({ timeMs, sentMs = timeMs }) =>
+      !harmful.some(
+        ({ startMs, endMs }) => timeMs >= startMs && (sentMs <= endMs || timeMs <= endMs + AFTERMATH_MS),
+      ),
   );
 }
 

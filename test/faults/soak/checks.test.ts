@@ -53,6 +53,18 @@ describe("a fault from second 100 to 110", () => {
   });
 });
 
+it("goes on after a failed round, and reports the failure at the end of the day", async () => {
+  const day = new Day(30, new AbortController().signal);
+  day.until = () => Promise.resolve();
+  const rounds: number[] = [];
+  const work = (round: number): Promise<void> => {
+    rounds.push(round);
+    return round === 2 ? Promise.resolve() : Promise.reject(new Error(`round ${round}`));
+  };
+  await expect(day.every(10 * MINUTE_MS, work)).rejects.toThrow("round 0");
+  expect(rounds).toEqual([0, 1, 2]);
+});
+
 it.each([30, 120, 600])("a day of %d minutes has a fault every few minutes, and a calm end", (minutes) => {
   const day = new Day(minutes, new AbortController().signal);
   const times = planFaults(day).map(({ atMs }) => atMs);

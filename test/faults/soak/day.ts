@@ -35,13 +35,20 @@ export class Day implements Span {
     return systemClock.sleep(Math.max(0, unixMs - systemClock.nowMs()), this.#interruption);
   }
 
-  /** Starts a round at each interval until the day ends. A slow round delays the next one. */
+  /**
+   * Starts a round at each interval until the day ends. A slow round delays the next one.
+   *
+   * @throws the error of the first failed round, but only at the end. If the load stopped there, the
+   *   rest of the day could hide a leak.
+   */
   async every(intervalMs: number, work: (round: number) => Promise<unknown>): Promise<void> {
+    const errors: unknown[] = [];
     for (let round = 0, atMs = this.startMs; atMs < this.endMs; round++) {
       await this.until(atMs);
-      await work(round);
+      await work(round).catch((error: unknown) => errors.push(error));
       atMs = Math.max(atMs + intervalMs, systemClock.nowMs());
     }
+    if (errors.length > 0) throw errors[0];
   }
 
   /** Formats a moment as minutes and seconds since the start. */

@@ -104,9 +104,9 @@ export class ThreadMerger implements Merger, AsyncDisposable {
 
 /**
  * `MergeMemory` assumes that a merge fills its buffers. Small sources fill only `minBytes`, plus a
- * multiple of their stored size: 1 MiB of segments fills about 10 + 12 = 22 MiB.
+ * multiple of their stored size: 1 MiB of segments fills about 12 + 12 = 24 MiB.
  */
-const BUFFERS = { minBytes: 10 * 2 ** 20, perSegmentByte: 12, perBlockByte: 40 };
+const BUFFERS = { minBytes: 12 * 2 ** 20, perSegmentByte: 12, perBlockByte: 40 };
 /** The memory that a merge needs for each distinct series. */
 const SERIES_BYTES = 2_400;
 

@@ -53,8 +53,9 @@ describe("a fault from second 100 to 110", () => {
   });
 });
 
-it("goes on after a failed round, and reports the failure at the end of the day", async () => {
-  const day = new Day(30, new AbortController().signal);
+it("goes on after a failed round, prints each failure, and throws the first at the end", async () => {
+  const printed: string[] = [];
+  const day = new Day(30, new AbortController().signal, (line) => printed.push(line));
   day.until = () => Promise.resolve();
   const rounds: number[] = [];
   const work = (round: number): Promise<void> => {
@@ -63,6 +64,7 @@ it("goes on after a failed round, and reports the failure at the end of the day"
   };
   await expect(day.every(10 * MINUTE_MS, work)).rejects.toThrow("round 0");
   expect(rounds).toEqual([0, 1, 2]);
+  expect(printed).toEqual([expect.stringContaining("round 0"), expect.stringContaining("round 1")]);
 });
 
 it.each([30, 120, 600])("a day of %d minutes has a fault every few minutes, and a calm end", (minutes) => {

@@ -17,14 +17,19 @@ export class Day implements Span {
   readonly endMs: number;
   readonly hourMs: number;
   readonly #interruption: AbortSignal;
+  readonly #print: (line: string) => void;
 
-  /** @param interruption - makes all waits throw, so that the run can clean up. */
-  constructor(minutes: number, interruption: AbortSignal) {
+  /**
+   * @param interruption - makes all waits throw, so that the run can clean up.
+   * @param print - reports each failed round at once.
+   */
+  constructor(minutes: number, interruption: AbortSignal, print: (line: string) => void = () => {}) {
     // Recording rules sum whole minutes, so the first one must be complete too.
     this.startMs = Math.ceil(systemClock.nowMs() / MINUTE_MS) * MINUTE_MS;
     this.endMs = this.startMs + minutes * MINUTE_MS;
     this.hourMs = hourMsOf(minutes);
     this.#interruption = interruption;
+    this.#print = print;
   }
 
   timeOf(hour: number): number {
@@ -45,7 +50,13 @@ export class Day implements Span {
     const errors: unknown[] = [];
     for (let round = 0, atMs = this.startMs; atMs < this.endMs; round++) {
       await this.until(atMs);
-      await work(round).catch((error: unknown) => errors.push(error));
+      try {
+        await work(round);
+      } catch (error) {
+        this.#interruption.throwIfAborted();
+        this.#print(`${this.clockOf(systemClock.nowMs())} a round failed: ${(error as Error).message}`);
+        errors.push(error);
+      }
       atMs = Math.max(atMs + intervalMs, systemClock.nowMs());
     }
     if (errors.length > 0) throw errors[0];

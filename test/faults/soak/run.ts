@@ -73,7 +73,7 @@ async function main(): Promise<number> {
   print(`the cluster is at ${site.url}, and its logs are in ${logsDir}`);
   const entries = TENANTS.map((tenant) => [tenant, new Caller(site.url, tenant, signal)]);
   const callers = Object.fromEntries(entries) as World["callers"];
-  const checks = await liveThrough({ site, day: new Day(minutes, signal), callers, programs, signal });
+  const checks = await liveThrough({ site, day: new Day(minutes, signal, print), callers, programs, signal });
   const failedCount = checks.filter(({ hasPassed }) => !hasPassed).length;
   print(`\n${checks.map(describeCheck).join("\n")}\n\nThe report is ${join(out, "README.md")}.`);
   print(`${checks.length - failedCount} passed, ${failedCount} failed`);

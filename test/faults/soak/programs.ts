@@ -18,7 +18,7 @@ const RELEASES = [
 /**
  * On a small machine, the programs must not take the processors from the cluster. Each runs in a
  * session of its own, and many kernels share time between sessions first. With a niceness of 10, the
- * four programs together would outweigh a query thread, which has 5.
+ * four programs still took about half a core.
  */
 const LOW_PRIORITY = "renice -n 15 $$; echo 15 > /proc/self/autogroup || true";
 

@@ -203,11 +203,12 @@ export class Thread {
   async #measure(): Promise<void> {
     this.#isMeasuring = true;
     const nextId = this.#nextId;
+    const addMeasurement = this.#meter.expectMeasurement();
     // This fails if the thread is exiting.
     const heap = await this.worker.getHeapStatistics().catch(() => undefined);
     this.#isMeasuring = false;
     // A measurement from before a call must not count towards that call.
-    if (heap && (nextId === this.#nextId || !this.#exclusiveCall)) this.#meter.add(heap);
+    if (heap && (nextId === this.#nextId || !this.#exclusiveCall)) addMeasurement(heap);
   }
 
   #sumReservations(): void {

@@ -28,6 +28,22 @@ it("measures a peak from the lowest reading before it, without the cache", () =>
 });
 
 it.each([
+  { rule: "a late measurement counts", meanwhile: 45, peak: 10 },
+  { rule: "a late measurement is ignored after a garbage collection", meanwhile: 20, peak: 0 },
+])("$rule", ({ meanwhile, peak }) => {
+  const heapOf = (mib: number) => ({ total_physical_size: 0, used_heap_size: mib * MIB, external_memory: 0 });
+  const meter = new MemoryMeter();
+  meter.add(heapOf(40));
+  meter.restart();
+
+  const addMeasurement = meter.expectMeasurement();
+  meter.add(heapOf(meanwhile));
+  addMeasurement(heapOf(50));
+
+  expect(meter.get("peak") / MIB).toBe(peak);
+});
+
+it.each([
   { rule: "work within its reservation goes on", reserved: 100_000, used: 890, next: 0, stops: false },
   { rule: "work beyond it gets what is free", reserved: 0, used: 840, next: 0, stops: false },
   { rule: "work beyond it stops if nothing is", reserved: 0, used: 890, next: 0, stops: true },

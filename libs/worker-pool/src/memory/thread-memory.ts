@@ -20,6 +20,7 @@ const WORDS = { size: 0, used: 1, lowest: 2, peak: 3, cache: 4, reserved: 5 } as
 const LIMIT_KEY = "hearth.memory-limit";
 
 type MemoryUsage = Pick<ProcessMemory, "usedBytes">;
+type HeapUsage = Pick<HeapInfo, "total_physical_size" | "used_heap_size" | "external_memory">;
 
 /** Sent to each new thread. `promisedKib[0]`, in shared memory, is what is reserved but unused. */
 interface SharedLimit {
@@ -64,12 +65,26 @@ export class MemoryMeter {
     Atomics.store(this.words, WORDS[word], Math.ceil(bytes / 1024));
   }
 
-  add(heap: Pick<HeapInfo, "total_physical_size" | "used_heap_size" | "external_memory">): void {
+  add(heap: HeapUsage): void {
     const usedBytes = heap.used_heap_size + heap.external_memory - this.get("cache");
     this.set("size", threadBytes(heap));
     this.set("used", usedBytes);
     this.set("lowest", Math.min(usedBytes, this.get("lowest")));
     this.set("peak", Math.max(this.growthBytes, this.get("peak")));
+  }
+
+  /**
+   * Returns a function that adds a measurement which is requested now, but arrives later.
+   *
+   * It ignores the measurement if the thread has found a new lowest point meanwhile, because the
+   * order of the two is unknown. For example, 50 MiB are measured, and then a garbage collection
+   * leaves 20. If the 50 were added after the 20, they would look like a growth of 30.
+   */
+  expectMeasurement(): (heap: HeapUsage) => void {
+    const lowestBytes = this.get("lowest");
+    return (heap) => {
+      if (this.get("lowest") === lowestBytes) this.add(heap);
+    };
   }
 
   /** Counts growth from the latest measurement on. */

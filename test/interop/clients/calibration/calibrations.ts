@@ -21,7 +21,7 @@ const JAVA_UPLOAD_SECONDS = 10;
 
 const CPU = rate("process_cpu:cpu:nanoseconds:cpu:nanoseconds", "cpuNanos");
 /** A profiler that samples by the clock also counts a thread that waits for a core. */
-const RUNNING: Measure = { ...CPU, atMost: "runnableNanos" };
+const RUNNING: Measure = { ...CPU, atMost: "runnableNanos", profileMs: 10_000 };
 const WALL = rate("wall:wall:nanoseconds:wall:nanoseconds", "wallNanos");
 const HEAP = level("memory:inuse_space:bytes:space:bytes", "heldBytes");
 const MEMORY = [
@@ -103,7 +103,7 @@ export const CALIBRATIONS: readonly Calibration[] = [
     measures: [
       rate("process_cpu:cpu:nanoseconds:wall:nanoseconds", "cpuNanos"),
       // The SDK counts the samples of an idle event loop, but gives them no wall time.
-      { ...WALL, quantity: "busyNanos" },
+      { ...WALL, quantity: "busyNanos", profileMs: 60_000 },
       rate("wall:samples:count:wall:nanoseconds", "wallNanos", SAMPLES_PER_NANO),
       level("memory:inuse_space:bytes:inuse_space:bytes", "heldBytes"),
       level("memory:inuse_objects:count:inuse_space:bytes", "heldObjects"),

@@ -38,3 +38,24 @@ it.each<{ name: string; values: number[]; isMet: boolean } & Partial<Measure>>([
   const points = values.map((value) => ({ ...PERIOD, value }));
   expect(checkViews({ ...CPU, ...overrides }, [{ name, points }], readings).isMet).toBe(isMet);
 });
+
+// The usage is 100 per second, except for 700 in the third second. The first profile spans four
+// seconds, so a chart shows 250 for each of them.
+const burst = Array.from({ length: 21 }, (_, i) => {
+  const seconds = i / 2;
+  const burstSeconds = Math.min(1, Math.max(0, seconds - 2));
+  return { pid: 7, unixMs: 1000 * seconds, cpuNanos: 100 * seconds + 600 * burstSeconds };
+});
+
+it.each([
+  { name: "accepts a burst that is spread over its profile", changes: {}, isMet: true },
+  { name: "rejects more than a profile can hold", changes: { 0: 310 }, isMet: false },
+  { name: "rejects a burst that is spread too far", changes: { 7: 250 }, isMet: false },
+  { name: "rejects a point below every profile", changes: { 3: 79 }, isMet: false },
+  { name: "rejects a gap next to a burst", changes: { 1: NaN }, isMet: false },
+  { name: "rejects a burst that is counted twice", changes: { 4: 290, 5: 290 }, isMet: false },
+])("a calibration $name", ({ changes, isMet }) => {
+  const values = Object.assign([250, 250, 250, 250, 100, 100, 100, 100, 100, 100], changes);
+  const points = values.map((value, i) => ({ fromMs: 1000 * i, toMs: 1000 * (i + 1), value }));
+  expect(checkViews({ ...CPU, profileMs: 4000 }, [{ name: "chart", points }], burst).isMet).toBe(isMet);
+});

@@ -20,7 +20,10 @@ const JAVA_SAMPLER_TOLERANCE = 0.45;
 const JAVA_UPLOAD_SECONDS = 10;
 
 const CPU = rate("process_cpu:cpu:nanoseconds:cpu:nanoseconds", "cpuNanos");
-/** A profiler that samples by the clock also counts a thread that waits for a core. */
+/**
+ * A profiler that samples by the clock also counts a thread that waits for a core. Java's and
+ * Python's do, and both upload every 10 seconds.
+ */
 const RUNNING: Measure = { ...CPU, atMost: "runnableNanos", profileMs: 10_000 };
 const WALL = rate("wall:wall:nanoseconds:wall:nanoseconds", "wallNanos");
 const HEAP = level("memory:inuse_space:bytes:space:bytes", "heldBytes");

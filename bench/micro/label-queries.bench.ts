@@ -128,10 +128,12 @@ function blockMeta(number: number): BlockMeta {
     sampleCount: 5_000n,
     stacktraceCount: 1,
     symbolBytes: 100,
+    rateReachMs: 15_000,
+    gaugeReachMs: 0,
   }));
   return {
     $typeName: "hearth.block.v1.BlockMeta",
-    formatVersion: 4,
+    formatVersion: 5,
     id: `01J2VJQPYDC160REPAD2V${String(number).padStart(5, "0")}`,
     tenant: 0,
     shard: 1 + (number % 4),

@@ -86,7 +86,7 @@ export function blockOf({ datasets: contents, ...sketch }: BlockSketch): BlockMe
   return {
     ...sketch,
     id,
-    formatVersion: 4,
+    formatVersion: 5,
     createdBy: `writer-${sketch.shard}`,
     sizeBytes: offset + 4_096,
     datasets,

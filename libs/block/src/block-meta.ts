@@ -43,7 +43,7 @@ export interface BlockOrigin {
    * rows. A rewritten block has the kind of its source.
    */
   readonly isRewrite?: true;
-  /** Absent in blocks that a Hearth version before 0.1.0 wrote. */
+  /** Compaction always writes it. Only blocks that a script has generated lack it. */
   readonly lineage?: Lineage;
 }
 
@@ -67,6 +67,13 @@ export interface DatasetMeta {
   /** Times of the earliest and the latest profile, in Unix milliseconds, both inclusive. */
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
+  /**
+   * How long after `maxTimeMs` the intervals of its rates and of its gauges end at the latest. It is
+   * at least `NEIGHBOR_MS` if an interval depends on other uploads, and absent if there is no such
+   * row. A rollup has none, because it only serves hours that lie within a query's range.
+   */
+  readonly rateReachMs?: number;
+  readonly gaugeReachMs?: number;
   /** The byte offset of the dataset from the start of the block. */
   readonly offset: number;
   readonly sizeBytes: number;

@@ -1,7 +1,9 @@
 import { crc32 } from "node:zlib";
 import { heap, type Memory } from "@hearth/columns";
+import { labelValue } from "@hearth/labels";
 import {
   encodeProfileRows,
+  Intervals,
   type ProfileColumns,
   type ProfileRows,
   type SamplePage,
@@ -10,6 +12,7 @@ import {
 import type { Symbols } from "@hearth/symbols";
 import {
   OPTIONAL_SECTIONS,
+  PROFILE_TYPE_LABEL,
   type BlockMeta,
   type BlockOrigin,
   type DatasetMeta,
@@ -32,7 +35,8 @@ import { encodeSubsampleSections, PageSampler } from "./subsamples/write-subsamp
 import { encodeMinutes } from "./sums/summed-section.ts";
 import { encodeSymbolSections } from "./arrange-symbols.ts";
 import { sequence } from "./subsamples/retained-samples.ts";
-import { isShortLived, kindOfLevel } from "./block-kind.ts";
+import { type BlockKind, isShortLived, kindOfLevel } from "./block-kind.ts";
+import { type Reach, ReachMeter } from "./reach.ts";
 
 /**
  * Smaller datasets are quick to read, so they get no subsamples (random subsets of the samples, for
@@ -236,7 +240,7 @@ export class BlockWriter {
     const { offset } = sections[0]!;
     const place = { offset, sizeBytes: this.#sizeBytes - offset, sections };
     this.#datasets.push({
-      ...timeRange(parts),
+      ...timesOf(parts, this.#identity.kind),
       ...place,
       ...countsOf(parts),
       ...symbolCounts(parts),
@@ -318,15 +322,21 @@ function optionalLast(sections: readonly Section[]): Section[] {
   return [...sections.filter((section) => !isOptional(section)), ...sections.filter(isOptional)];
 }
 
-function timeRange(parts: readonly ProfileRows[]): { minTimeMs: number; maxTimeMs: number } {
+function timesOf(
+  parts: readonly ProfileRows[],
+  { resolutionMs }: BlockKind,
+): Reach & Pick<DatasetMeta, "minTimeMs" | "maxTimeMs"> {
   let [minTimeMs, maxTimeMs] = [Infinity, 0];
-  for (const { rows } of parts) {
+  const meter = new ReachMeter();
+  for (const { series, rows } of parts) {
     for (const timeMs of rows.timeMs) {
       minTimeMs = Math.min(minTimeMs, timeMs);
       maxTimeMs = Math.max(maxTimeMs, timeMs);
     }
+    const types = series.map(({ labels }) => labelValue(labels, PROFILE_TYPE_LABEL));
+    meter.add(rows, new Intervals({ rows, types, resolutionMs }));
   }
-  return { minTimeMs, maxTimeMs };
+  return { minTimeMs, maxTimeMs, ...meter.reachAfter(maxTimeMs) };
 }
 
 function align(size: number): number {

@@ -19,34 +19,26 @@ import { readDataset } from "../test/support/read-dataset.ts";
 const folder = join(import.meta.dirname, "..", "test", "golden");
 
 const golden = [
-  { file: "copied-v4.bin", level: 1, tenants: ["acme"], rows: { acme: evenRows }, origin: undefined },
-  // This block and "summarized" have sections that are no longer read.
+  { file: "copied-v5.bin", level: 1, tenants: ["acme"], rows: { acme: evenRows }, origin: undefined },
   {
-    file: "large-sums-v4.bin",
+    file: "large-sums-v5.bin",
     level: 2,
     tenants: ["acme"],
     rows: repeatedRows,
     origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
   },
-  // In the next three blocks, rows reuse the stack traces and values of earlier rows.
-  { file: "segment-v4.bin", level: 0, tenants: ["acme"], rows: sharedRows, origin: undefined },
+  // In the next two blocks, rows reuse the stack traces and values of earlier rows.
+  { file: "segment-v5.bin", level: 0, tenants: ["acme"], rows: sharedRows, origin: undefined },
   {
-    file: "merged-v4.bin",
+    file: "merged-v5.bin",
     level: 1,
     tenants: ["acme"],
     rows: sharedRows,
     origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
   },
+  { file: "log-v5.bin", level: 0, tenants: ["acme", "other-tenant"], rows: goldenRows, origin: undefined },
   {
-    file: "summarized-v4.bin",
-    level: 2,
-    tenants: ["acme"],
-    rows: sharedRows,
-    origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
-  },
-  { file: "log-v4.bin", level: 0, tenants: ["acme", "other-tenant"], rows: goldenRows, origin: undefined },
-  {
-    file: "merged-log-v4.bin",
+    file: "merged-log-v5.bin",
     level: 1,
     tenants: ["acme"],
     rows: goldenRows,
@@ -55,21 +47,21 @@ const golden = [
   // The remaining files contain a daily block and two downsampled ones, built from the rows in
   // `pastDaySources`.
   {
-    file: "daily-v4.bin",
+    file: "daily-v5.bin",
     level: 4,
     tenants: ["acme"],
     rows: dailyRows,
     origin: { sources: [blockId(1)], outputCount: 1 },
   },
   {
-    file: "summed-5m-v4.bin",
+    file: "summed-5m-v5.bin",
     level: 5,
     tenants: ["acme"],
     rows: fiveMinuteRows,
     origin: { sources: [blockId(1)], outputCount: 1 },
   },
   {
-    file: "summed-1h-v4.bin",
+    file: "summed-1h-v5.bin",
     level: 6,
     tenants: ["acme"],
     rows: oneHourRows,
@@ -95,9 +87,9 @@ describe("a stored block", () => {
   });
 
   it.each([
-    { file: "copied-v4.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, hashes: 32 },
-    { file: "rollup-v4.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, hashes: 0 },
-    { file: "rollup-v4.bin", kind: "hours", dropped: [], rowCount: 2, profiles: 16, hashes: 0 },
+    { file: "copied-v5.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, hashes: 32 },
+    { file: "rollup-v5.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, hashes: 0 },
+    { file: "rollup-v5.bin", kind: "hours", dropped: [], rowCount: 2, profiles: 16, hashes: 0 },
   ] as const)("has the sums of its $kind: $file", async ({ file, kind, profiles, ...want }) => {
     const { rows, droppedLabels, hashes } = await readSums(stored(file), kind);
     expect({ dropped: droppedLabels, rowCount: rows.count, hashes: hashes.length }).toEqual(want);
@@ -110,7 +102,7 @@ describe("a stored block", () => {
     ]);
   });
 
-  it.each(["copied-v4.bin", "rollup-v4.bin"])(
+  it.each(["copied-v5.bin", "rollup-v5.bin"])(
     "has subsamples that estimate its samples: %s",
     async (file) => {
       const subsamples = await readSubsamples(stored(file));
@@ -123,7 +115,7 @@ describe("a stored block", () => {
   );
 
   it("is in the list of this test", () => {
-    expect([...golden.map(({ file }) => file), "rollup-v4.bin"].sort()).toEqual(readdirSync(folder).sort());
+    expect([...golden.map(({ file }) => file), "rollup-v5.bin"].sort()).toEqual(readdirSync(folder).sort());
   });
 });
 

@@ -32,6 +32,7 @@ export function copyRows(sources: readonly RowColumns[], rowOrder: RowOrder, mem
   const period = memory.float64(count);
   const durationNanos = memory.float64(count);
   const firstTimeMs = sources.some((from) => from.firstTimeMs) && memory.float64(count);
+  const sender = sources.some((from) => from.sender) && memory.uint32(count);
   for (let to = 0; to < count; to++) {
     const index = order[to]!;
     const from = sources[kept.source[index]!]!;
@@ -45,6 +46,7 @@ export function copyRows(sources: readonly RowColumns[], rowOrder: RowOrder, mem
     firstSample[to + 1] = firstSample[to]! + from.firstSample[row + 1]! - from.firstSample[row]!;
     period[to] = from.period[row]!;
     durationNanos[to] = from.durationNanos[row]!;
+    if (sender) sender[to] = from.sender?.[row] ?? 0;
   }
   return {
     count,
@@ -56,6 +58,7 @@ export function copyRows(sources: readonly RowColumns[], rowOrder: RowOrder, mem
     firstSample,
     period,
     durationNanos,
+    ...(sender && { sender }),
     ...(firstTimeMs && { firstTimeMs }),
     ...(sources.some(({ summed }) => summed) && { summed: copyCounts(sources, rowOrder, memory) }),
   };

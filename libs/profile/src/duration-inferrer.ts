@@ -1,159 +1,83 @@
-/*
- * A profile's effective duration is the time that it covers. If the profile states no duration, it
- * lasts until its sender's next profile is due.
- *
- * Sample labels split the profiles of one sender into several series, some of which appear only
- * now and then. So durations are inferred for each source: a group of series that have profiles in
- * common, and thus come from one sender.
- */
-import { grown } from "@hearth/columns";
 import { isGauge } from "@hearth/labels/known-types";
-import { finish, mix, PairInterner, SlotTable } from "@hearth/symbols";
-import { DEFAULT_INTERVAL_MS, dueTimes, hasCadence, MAX_EFFECTIVE_DURATION_MS } from "./cadence.ts";
-import { meanDurationMs, type TypedRows } from "./intervals.ts";
-import { SharedProfiles } from "./profile-counter.ts";
+import { statedDurationMs, type TypedRows } from "./intervals.ts";
+import { isOneProcess, senderOfHash } from "./sender.ts";
+import { Uploads } from "./uploads.ts";
 
-/** Rows of one series that were added one after another. */
-interface Run {
-  readonly type: string;
-  readonly series: number;
-  readonly start: number;
-  readonly end: number;
+/** The rows of a dataset. Where they name no sender, the fingerprint of their series stands in. */
+export interface SentRows extends TypedRows {
+  readonly fingerprints: ArrayLike<bigint>;
 }
 
-/** Collects rows of one service from any number of datasets, and then infers their durations. */
+/**
+ * Infers the durations of one service's rows from the uploads of their senders. A sender's uploads
+ * may lie in several datasets and series, so first add all that are within `NEIGHBOR_MS` of the rows
+ * in question, whichever of them a query selects.
+ */
 export class DurationInferrer {
-  readonly #runs: Run[] = [];
-  readonly #seriesNumbers = new Map<bigint, number>();
-  #count = 0;
-  #timesMs = new Float64Array(0);
-  /** A hash of the profile ID. Together with the time, it identifies a profile well enough. */
-  #idHashes = new Int32Array(0);
-  /** Each row's duration: at first the one that its profile states, and later the inferred one. */
-  #durationsMs = new Uint32Array(0);
+  readonly #byTypeAndSender = new Map<string, Map<number, Uploads>>();
 
-  /**
-   * @param rowsWithoutDuration - the rows without a usable duration, from
-   *   `Intervals.rowsWithoutDuration`.
-   * @returns a function that gives the durations by row in milliseconds. They are 0 for all other
-   *   rows, and for non-gauge profiles, such as CPU, that reveal no upload interval. Call it only
-   *   after the last dataset has been added.
-   */
-  add(
-    { rows, types, fingerprints }: TypedRows & { readonly fingerprints: ArrayLike<bigint> },
-    rowsWithoutDuration: Uint32Array,
-  ): () => Uint32Array {
-    const first = this.#count;
-    this.#count += rowsWithoutDuration.length;
-    const timesMs = (this.#timesMs = grown(this.#timesMs, this.#count));
-    const idHashes = (this.#idHashes = grown(this.#idHashes, this.#count));
-    const durationsMs = (this.#durationsMs = grown(this.#durationsMs, this.#count));
-    const { profileId, timeMs, series, count } = rows;
-    const ids = new DataView(profileId.buffer, profileId.byteOffset, profileId.length);
-    for (let i = 0; i < rowsWithoutDuration.length;) {
-      const [own, start] = [series[rowsWithoutDuration[i]!]!, first + i];
-      for (; i < rowsWithoutDuration.length && series[rowsWithoutDuration[i]!] === own; i++) {
-        const row = rowsWithoutDuration[i]!;
-        timesMs[first + i] = timeMs[row]!;
-        durationsMs[first + i] = meanDurationMs(rows, row);
-        idHashes[first + i] = finish(mix(timeMs[row]! | 0, ids.getInt32(16 * row + 12)));
-      }
-      this.#runs.push({
-        type: types[own]!,
-        series: this.#numberOf(fingerprints[own]!),
-        start,
-        end: first + i,
-      });
-    }
-    return () => {
-      for (const runs of Map.groupBy(this.#runs.splice(0), ({ type }) => type).values())
-        this.#inferType(runs);
-      const byRow = new Uint32Array(count);
-      for (let i = 0; i < rowsWithoutDuration.length; i++)
-        byRow[rowsWithoutDuration[i]!] = this.#durationsMs[first + i]!;
-      return byRow;
-    };
+  /** @param toInfer - rows from `Intervals.rowsToInfer`. */
+  add(dataset: SentRows, toInfer: Uint32Array): this {
+    this.#forEach(dataset, toInfer, (uploads, row, idHash) =>
+      uploads.add(dataset.rows.timeMs[row]!, idHash, statedDurationMs(dataset.rows, row)),
+    );
+    return this;
   }
 
   /**
-   * For gauges, a source (series that share profiles) with too few snapshots, such as a new pod,
-   * gets the median duration.
+   * @param toInfer - rows from `Intervals.rowsToInfer`.
+   * @param durationsMs - receives the result. Its other entries stay as they are.
+   * @returns the durations by row in milliseconds. A rate with 0 counts at its timestamp.
    */
-  #inferType(runs: readonly Run[]): void {
-    const isRate = !isGauge(runs[0]!.type);
-    const found = this.#sourcesOf(runs).flatMap((source) => this.#inferSource(source, isRate) ?? []);
-    if (isRate) return;
-    // Each source is weighted by its number of profiles, so that the median hardly depends on the
-    // time range that was read.
-    let left = found.reduce((sum, { count }) => sum + count, 0) / 2;
-    const usual = found.sort((a, b) => a.meanMs - b.meanMs).find(({ count }) => (left -= count) < 0);
-    const usualMs = usual?.meanMs ?? DEFAULT_INTERVAL_MS;
-    for (const { start, end } of runs)
-      for (let row = start; row < end; row++) this.#durationsMs[row] ||= usualMs;
-  }
-
-  /**
-   * Groups the runs by source. To save time, we look for shared profiles only among the first
-   * profiles of the runs.
-   */
-  #sourcesOf(runs: readonly Run[]): Run[][] {
-    const [timesMs, idHashes] = [this.#timesMs, this.#idHashes];
-    const [table, shared] = [new SlotTable(1024), new SharedProfiles()];
-    const firstRows: number[] = [];
-    const find = (row: number): number => {
-      let found = table.firstWith(idHashes[row]!);
-      while (found >= 0 && timesMs[firstRows[found]!] !== timesMs[row])
-        found = table.nextWith(idHashes[row]!);
-      return found;
-    };
-    for (const { start } of runs) if (find(start) < 0) firstRows[table.add(idHashes[start]!)] = start;
-    for (const { series, start, end } of runs) {
-      for (let row = start; row < end; row++) {
-        const profile = find(row);
-        if (profile >= 0) shared.link(series, profile);
-      }
-    }
-    return [...Map.groupBy(runs, ({ series }) => shared.rootOf(series)).values()];
-  }
-
-  /**
-   * Sets the durations of a source's rows, and returns their mean and the number of profiles.
-   * Returns undefined if the times reveal no upload interval.
-   */
-  #inferSource(runs: readonly Run[], isRate: boolean): Record<"meanMs" | "count", number> | undefined {
-    const rows = new Uint32Array(runs.reduce((count, { start, end }) => count + end - start, 0));
-    let at = 0;
-    for (const { start, end } of runs) for (let row = start; row < end; row++) rows[at++] = row;
-    this.#sortByTime(rows);
-    const profiles = runs.some(({ series }) => series !== runs[0]!.series) && new PairInterner();
-    const [profileOf, allTimesMs] = [new Uint32Array(rows.length), new Float64Array(rows.length)];
-    for (let i = 0; i < rows.length; i++) {
-      const timeMs = this.#timesMs[rows[i]!]!;
-      profileOf[i] = profiles ? profiles.intern(this.#idHashes[rows[i]!]! >>> 0, timeMs >>> 0) : i;
-      allTimesMs[profileOf[i]!] = timeMs;
-    }
-    const timesMs = profiles ? allTimesMs.subarray(0, profiles.count) : allTimesMs;
-    const dueMs = isRate && !hasCadence(timesMs) ? undefined : dueTimes(timesMs);
-    if (!dueMs) return undefined;
-    for (let i = 0; i < rows.length; i++)
-      this.#durationsMs[rows[i]!] = Math.min(
-        MAX_EFFECTIVE_DURATION_MS,
-        dueMs[profileOf[i]!]! - timesMs[profileOf[i]!]!,
+  infer(
+    dataset: SentRows,
+    toInfer: Uint32Array,
+    durationsMs = new Uint32Array(dataset.rows.count),
+  ): Uint32Array {
+    this.#forEach(dataset, toInfer, (uploads, row, idHash) => {
+      durationsMs[row] = uploads.durationMs(
+        dataset.rows.timeMs[row]!,
+        idHash,
+        statedDurationMs(dataset.rows, row),
       );
-    const sumMs = rows.reduce((sum, row) => sum + this.#durationsMs[row]!, 0);
-    return { meanMs: Math.round(sumMs / rows.length), count: timesMs.length };
+    });
+    return durationsMs;
   }
 
-  #sortByTime(rows: Uint32Array): void {
-    const timesMs = this.#timesMs;
-    let i = 1;
-    while (i < rows.length && timesMs[rows[i]!]! >= timesMs[rows[i - 1]!]!) i++;
-    if (i < rows.length) rows.sort((a, b) => timesMs[a]! - timesMs[b]!);
+  /** Tells whether the uploads of any sender are all from one moment, and so reveal no interval. */
+  hasLoneUploads(): boolean {
+    const all = [...this.#byTypeAndSender.values()].flatMap((bySender) => [...bySender.values()]);
+    return all.some((uploads) => uploads.isLone());
   }
 
-  #numberOf(fingerprint: bigint): number {
-    let number = this.#seriesNumbers.get(fingerprint);
-    if (number === undefined) this.#seriesNumbers.set(fingerprint, (number = this.#seriesNumbers.size));
-    return number;
+  /** Returns the uploads of a row's sender and profile type. */
+  uploadsOf({ rows, types, fingerprints }: SentRows, row: number): Uploads {
+    const series = rows.series[row]!;
+    const [type, sender] = [types[series]!, rows.sender?.[row] || senderOfHash(fingerprints[series]!)];
+    let bySender = this.#byTypeAndSender.get(type);
+    if (!bySender) this.#byTypeAndSender.set(type, (bySender = new Map()));
+    if (!bySender.has(sender))
+      bySender.set(sender, new Uploads({ isGauge: isGauge(type), isOneProcess: isOneProcess(sender) }));
+    return bySender.get(sender)!;
+  }
+
+  #forEach(
+    dataset: SentRows,
+    selected: Uint32Array,
+    visit: (uploads: Uploads, row: number, idHash: number) => void,
+  ): void {
+    const { rows } = dataset;
+    const ids = new DataView(rows.profileId.buffer, rows.profileId.byteOffset, rows.profileId.length);
+    let [series, sender] = [-1, 0];
+    let uploads!: Uploads;
+    for (let i = 0; i < selected.length; i++) {
+      const row = selected[i]!;
+      if (rows.series[row] !== series || (rows.sender?.[row] ?? 0) !== sender) {
+        [series, sender] = [rows.series[row]!, rows.sender?.[row] ?? 0];
+        uploads = this.uploadsOf(dataset, row);
+      }
+      // The last eight bytes include those that tell apart equal profiles of several processes.
+      visit(uploads, row, ids.getInt32(16 * row + 8) ^ Math.imul(31, ids.getInt32(16 * row + 12)));
+    }
   }
 }

@@ -17,8 +17,8 @@ import type { ProfileColumns, ProfileRows, RowColumns, SampleColumns } from "./p
  * (`docs/internals/block-format.md`).
  */
 
-/** The magic number at the start of the encoding. Its bytes spell "HPC1" in ASCII. */
-const MAGIC = 0x31435048;
+/** The magic number at the start of the encoding. Its bytes spell "HPC2" in ASCII. */
+const MAGIC = 0x32435048;
 
 type Column = Uint8Array | Uint32Array | Int32Array | Float64Array;
 
@@ -112,6 +112,7 @@ function rowColumnsOf({ series, rows }: ProfileRows): readonly Column[] {
     rows.firstSample,
     rows.period,
     rows.durationNanos,
+    rows.sender ?? NO_BYTES,
   ];
 }
 
@@ -165,7 +166,7 @@ function withSummedCounts(rows: RowColumns, reader: ColumnReader): RowColumns {
 
 function readRows(reader: ColumnReader): RowColumns {
   const series = reader.uint32();
-  return {
+  const rows = {
     count: series.length,
     series,
     timeMs: reader.float64(),
@@ -176,6 +177,8 @@ function readRows(reader: ColumnReader): RowColumns {
     period: reader.float64(),
     durationNanos: reader.float64(),
   };
+  const sender = reader.uint32();
+  return sender.length === 0 ? rows : { ...rows, sender };
 }
 
 function readSamples(reader: ColumnReader): SampleColumns {
@@ -232,6 +235,7 @@ function checkRows({ series, rows }: ProfileRows): void {
   checkIntegers("rows.period", rows.period, 2 ** 64);
   checkLength("rows.duration_nanos", rows.durationNanos.length, count);
   checkIntegers("rows.duration_nanos", rows.durationNanos, 2 ** 64);
+  checkLength("rows.sender", rows.sender?.length ?? count, count);
   checkLength("rows.row_profiles", rows.summed?.rowProfiles.length ?? count, count);
   checkLength("rows.set_profiles", rows.summed?.setProfiles.length ?? count, count);
   checkLength("rows.first_sample", rows.firstSample.length, count + 1);

@@ -40,5 +40,7 @@ export { RowBuilder, type ProfileHeader, type SampleGroup } from "./row-builder.
 export { TimeSums } from "./sum-by-time.ts";
 export { sumRows } from "./sum-rows.ts";
 export { plainBuildId, withSourceVersion } from "./source-version.ts";
-export { DurationInferrer } from "./duration-inferrer.ts";
-export { Intervals, meanDurationMs, type TypedRows, withFirstTimes } from "./intervals.ts";
+export { DurationInferrer, type SentRows } from "./duration-inferrer.ts";
+export { Intervals, meanDurationMs, type TypedRows } from "./intervals.ts";
+export { senderOf, senderOfHash } from "./sender.ts";
+export type { Uploads } from "./uploads.ts";

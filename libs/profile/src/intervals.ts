@@ -3,11 +3,12 @@
  * downsampling all take it from this file, which is why they agree.
  * See docs/concepts/charts.md.
  *
- * The length of a profile's interval is its effective duration. It is the duration that the profile
- * states, or else what `DurationInferrer` infers from the profiles around it.
+ * The length of a profile's interval is its effective duration. For a rate, it is the duration that
+ * the profile states. If it states none, and for all gauges, `DurationInferrer` infers it from the
+ * uploads around the profile.
  */
 import { isGauge } from "@hearth/labels/known-types";
-import { MAX_EFFECTIVE_DURATION_MS } from "./cadence.ts";
+import { JITTER, MAX_EFFECTIVE_DURATION_MS, NEIGHBOR_MS } from "./cadence.ts";
 import type { RowColumns } from "./profile-columns.ts";
 import { ProfileCounter, profilesInRow } from "./profile-counter.ts";
 
@@ -19,13 +20,14 @@ export interface TypedRows {
   readonly resolutionMs?: number | undefined;
 }
 
-/** If a gauge, such as a heap, states a longer duration, that is probably its process's age. */
-const MAX_GAUGE_DURATION_MS = 10 * 60_000;
+/** Returns the mean duration of the profiles in a row, in whole milliseconds. */
+export function statedDurationMs(rows: RowColumns, row: number): number {
+  return Math.round(rows.durationNanos[row]! / (1e6 * profilesInRow(rows, row)));
+}
 
-/** Returns the mean duration of the profiles in a row, in whole milliseconds, at most one hour. */
+/** Like {@link statedDurationMs}, but at most one hour. */
 export function meanDurationMs(rows: RowColumns, row: number): number {
-  const durationMs = rows.durationNanos[row]! / (1e6 * profilesInRow(rows, row));
-  return durationMs < MAX_EFFECTIVE_DURATION_MS ? (durationMs + 0.5) | 0 : MAX_EFFECTIVE_DURATION_MS;
+  return Math.min(statedDurationMs(rows, row), MAX_EFFECTIVE_DURATION_MS);
 }
 
 /** Reads the intervals of a dataset's rows. It is a cursor, so that a row costs no allocation. */
@@ -44,36 +46,53 @@ export class Intervals {
   #setTimes: SetTimes | undefined;
 
   /**
-   * @param inferredMs - the result of `DurationInferrer` for the {@link rowsWithoutDuration} rows.
+   * @param inferredMs - the result of `DurationInferrer` for the {@link rowsToInfer}.
    */
   constructor(dataset: TypedRows, inferredMs?: Uint32Array) {
     this.#dataset = dataset;
     this.#inferredMs = inferredMs;
   }
 
-  /** Returns the rows whose duration must be inferred. Rows summed over time store theirs. */
-  rowsWithoutDuration(selected: Uint32Array): Uint32Array {
-    const { rows, resolutionMs } = this.#dataset;
-    if (resolutionMs) return new Uint32Array(0);
+  /** Tells whether a row's duration depends on other uploads. */
+  isInferred(row: number): boolean {
+    const { rows } = this.#dataset;
+    // A sum over time has no sender, and stores the duration that was inferred before summing.
+    if (rows.firstTimeMs && !rows.sender?.[row]) return false;
+    this.#readType(row);
+    return this.isGauge || statedDurationMs(rows, row) === 0;
+  }
+
+  /** Returns the selected rows for which {@link isInferred} holds. */
+  rowsToInfer(selected: Uint32Array): Uint32Array {
     const found: number[] = [];
-    for (let i = 0; i < selected.length; i++) {
-      const row = selected[i]!;
-      const durationMs = meanDurationMs(rows, row);
-      if (durationMs > 0 && (durationMs <= MAX_GAUGE_DURATION_MS || !this.at(row).isGauge)) continue;
-      if (!rows.firstTimeMs || rows.firstTimeMs[row] === rows.timeMs[row]) found.push(row);
-    }
+    for (let i = 0; i < selected.length; i++) if (this.isInferred(selected[i]!)) found.push(selected[i]!);
     return new Uint32Array(found);
   }
 
+  /**
+   * Returns the latest time at which a row's interval can end, whatever other uploads there are. Like
+   * {@link at}, it updates `isGauge`.
+   */
+  latestEndMs(row: number): number {
+    const { rows } = this.#dataset;
+    if (!this.isInferred(row)) return this.at(row).endMs;
+    const statedMs = statedDurationMs(rows, row);
+    return rows.timeMs[row]! + Math.max(NEIGHBOR_MS, statedMs > MAX_EFFECTIVE_DURATION_MS ? 0 : statedMs);
+  }
+
   at(row: number): this {
-    const { rows, types } = this.#dataset;
-    const type = types[rows.series[row]!]!;
-    if (type !== this.#type) this.isGauge = isGauge((this.#type = type));
+    const { rows } = this.#dataset;
+    this.#readType(row);
     this.effectiveDurationMs = this.#inferredMs?.[row] || meanDurationMs(rows, row);
     this.startMs = this.firstMs = rows.timeMs[row]!;
     this.endMs = this.startMs + (this.effectiveDurationMs || 1);
     if (rows.firstTimeMs && rows.summed) this.#placeSum(row);
     return this;
+  }
+
+  #readType(row: number): void {
+    const type = this.#dataset.types[this.#dataset.rows.series[row]!]!;
+    if (type !== this.#type) this.isGauge = isGauge((this.#type = type));
   }
 
   /**
@@ -128,9 +147,6 @@ export class Intervals {
   }
 }
 
-/** Times that differ by up to this share of a profile's duration count as equal. */
-const JITTER = 0.1;
-
 /** For each row, the times of the first and last profile among the rows with its profile ID. */
 type SetTimes = Pick<RowColumns, "firstTimeMs" | "timeMs">;
 
@@ -148,26 +164,4 @@ function setTimesOf({ rows, types }: TypedRows): SetTimes {
     firstTimeMs: firstMs.map((_, row) => firstMs[sets[row]!]!),
     timeMs: lastMs.map((_, row) => lastMs[sets[row]!]!),
   };
-}
-
-/**
- * Completes rows that compaction summed by time before Hearth 0.1.0. They lack the time of their
- * first profile, and may lack durations. We assume that they fill their bucket. Other rows stay as
- * they are.
- */
-export function withFirstTimes({ rows, types, resolutionMs }: TypedRows): RowColumns {
-  if (!resolutionMs || rows.firstTimeMs) return rows;
-  const completed = { ...rows, firstTimeMs: rows.timeMs.slice(), durationNanos: rows.durationNanos.slice() };
-  const gauges = types.map(isGauge);
-  for (let row = 0; row < rows.count; row++) {
-    const count = rows.summed?.setProfiles[row] ?? 1;
-    completed.durationNanos[row] ||= Math.round((1e6 * resolutionMs * profilesInRow(rows, row)) / count);
-    const durationMs = meanDurationMs(completed, row) || 1;
-    const earlierCount = Math.floor((rows.timeMs[row]! % resolutionMs) / durationMs);
-    // Each snapshot of a gauge covers the time until the next, so their count tells when the sum
-    // began.
-    const mostCount = count === 1 || gauges[rows.series[row]!] ? count - 1 : Infinity;
-    completed.firstTimeMs[row]! -= durationMs * Math.min(earlierCount, mostCount);
-  }
-  return completed;
 }

@@ -52,6 +52,11 @@ export interface RowColumns {
   /** Sampling period in units of the period type; 0 if unknown. */
   readonly period: Float64Array;
   readonly durationNanos: Float64Array;
+  /**
+   * Tells which rows arrived as the same series, before sample labels split it. See `sender.ts`. It
+   * is 0 or absent where that is unknown, and in rows that were summed over time.
+   */
+  readonly sender?: Uint32Array | undefined;
   /** Absent if no row is a sum of several profiles. */
   readonly summed?: SummedCounts;
   /**

@@ -123,7 +123,7 @@ export class SharedProfiles {
   rootOf(item: number): number {
     const parents = this.#parents;
     let at = item;
-    while (parents[at] !== 0) {
+    while (at < parents.length && parents[at] !== 0) {
       const parent = parents[at]! - 1;
       if (parents[parent] !== 0) parents[at] = parents[parent]!;
       at = parent;

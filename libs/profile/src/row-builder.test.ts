@@ -15,6 +15,7 @@ const header: ProfileHeader = {
   period: 524_288,
   timeNanos: 1_795_405_220_123_456_789n,
   durationNanos: 15e9,
+  sender: 7,
   profileId: Uint8Array.from({ length: 16 }, (_, i) => i),
 };
 

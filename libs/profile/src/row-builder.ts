@@ -21,6 +21,8 @@ export interface ProfileHeader {
   readonly period: number;
   readonly timeNanos: bigint;
   readonly durationNanos: number;
+  /** The result of `senderOf`. */
+  readonly sender: number;
   /** The 16-byte profile ID, as computed by `profileIdOf`. */
   readonly profileId: Uint8Array;
 }
@@ -149,6 +151,7 @@ export class RowBuilder {
       firstSample,
       period: this.#memory.float64(count),
       durationNanos: this.#memory.float64(count),
+      sender: this.#memory.uint32(count),
     };
     for (const [index, { header, seriesIndex }] of this.#rows.entries()) {
       columns.series[index] = seriesIndex;
@@ -157,6 +160,7 @@ export class RowBuilder {
       columns.profileId.set(header.profileId, 16 * index);
       columns.period[index] = header.period;
       columns.durationNanos[index] = header.durationNanos;
+      columns.sender[index] = header.sender;
     }
     return columns;
   }

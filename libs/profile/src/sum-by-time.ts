@@ -150,8 +150,8 @@ export class TimeSums {
 function effectiveDurations({ series, rows }: ProfileRows, memory: Memory): Float64Array {
   const types = series.map(({ labels }) => labelValue(labels, "__profile_type__"));
   const dataset = { rows, types, fingerprints: series.map(({ fingerprint }) => fingerprint) };
-  const rowsWithoutDuration = new Intervals(dataset).rowsWithoutDuration(rows.series.map((_, row) => row));
-  const inferredMs = new DurationInferrer().add(dataset, rowsWithoutDuration)();
+  const toInfer = new Intervals(dataset).rowsToInfer(rows.series.map((_, row) => row));
+  const inferredMs = new DurationInferrer().add(dataset, toInfer).infer(dataset, toInfer);
   const durationNanos = memory.float64(rows.count);
   for (let row = 0; row < rows.count; row++) {
     const factor = 1e6 * profilesInRow(rows, row);

@@ -18,8 +18,8 @@ import { xxHash64 } from "./profile-id.ts";
  * Sums all rows of each series into one row, counting duplicate rows only once. Samples with the
  * same stack trace, span ID and trace ID are added up.
  *
- * Each output row takes the earliest timestamp, the total duration and the largest period of its
- * input rows, and records how many profiles it stands for. Its profile ID is derived from the input
+ * Each output row takes the earliest timestamp and its sender, the total duration and the largest
+ * period of its input rows, and records how many profiles it stands for. Its profile ID is derived from the input
  * IDs and doesn't depend on their order.
  *
  * @param parts - validated profiles from one service, for example as returned by
@@ -75,7 +75,11 @@ function sumColumns(from: ProfileColumns, rowsOf: readonly (readonly number[])[]
   const timeFrom = Uint32Array.from(rowsOf, (rows) =>
     rows.reduce((first, row) => (isEarlier(from.rows, row, first) ? row : first)),
   );
-  return sumRowColumns(from, { target, timeFrom, periodOf: () => 0 });
+  const { sender } = from.rows;
+  return {
+    ...sumRowColumns(from, { target, timeFrom, periodOf: () => 0 }),
+    ...(sender && { sender: timeFrom.map((row) => sender[row]!) }),
+  };
 }
 
 function isEarlier(rows: RowColumns, a: number, b: number): boolean {

@@ -11,6 +11,8 @@ export interface RowSketch {
   readonly timeRestNanos?: number;
   /** The default is 15 seconds. */
   readonly durationMs?: number;
+  /** By default, each series is a sender of its own. */
+  readonly sender?: number;
   /** The last three bytes of the profile ID, whose others are zero. `sketchRows` returns one. */
   readonly id: number;
   readonly samples: readonly SampleOfRow[];
@@ -56,6 +58,9 @@ export function buildProfileColumns(rows: readonly RowSketch[]): ProfileColumns 
       firstSample: firstSamples(rows),
       period: new Float64Array(rows.length).fill(1),
       durationNanos: Float64Array.from(rows, ({ durationMs = 15_000 }) => durationMs * 1e6),
+      ...(rows.some(({ sender }) => sender) && {
+        sender: Uint32Array.from(rows, ({ sender = 0 }) => sender),
+      }),
     },
     samples: {
       count: samples.length,

@@ -15,7 +15,6 @@ import type { Clock } from "@hearth/runtime";
 import type { MetastoreSettings } from "./config.ts";
 import { readFile } from "node:fs/promises";
 import { UnsupportedVersionError, FailedPreconditionError } from "@hearth/errors";
-import { commandLine } from "@hearth/config";
 import { STATE_VERSION, STATE_VERSIONS } from "./state/command-codec.ts";
 
 const CLUSTER_NAME = "metastore";
@@ -80,9 +79,9 @@ export async function expectReadableFiles(raftDir: string): Promise<number | und
     text === undefined && (await readIfThere(join(raftDir, HARD_STATE_FILE))) !== undefined;
   if (predatesVersionFile || (version !== undefined && version < STATE_VERSIONS.oldest)) {
     throw new FailedPreconditionError(
-      `the metastore's directory ${raftDir} was written by an older version of Hearth, so the index must be rebuilt from the bucket. ` +
-        "Nothing has been changed. Stop all of Hearth's processes, move that directory away on every metastore node " +
-        `(and -metastore.raft.snapshots-dir, if you have set it), start again, and run '${commandLine("rebuild-index")}'. ` +
+      `the metastore's directory ${raftDir} was written by an older version of Hearth, whose data this one cannot read. ` +
+        "Nothing has been changed. Run the version that wrote it, or start with empty folders for the metastore and the bucket " +
+        "(-metastore.raft.dir, -metastore.raft.snapshots-dir if you have set it, and -storage.*). " +
         "See docs/operations/upgrade-and-scale.md#from-a-build-before-010",
     );
   }

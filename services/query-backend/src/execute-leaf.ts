@@ -1,5 +1,12 @@
 import { create } from "@bufbuild/protobuf";
-import { type DatasetMeta, isUnmerged, type RangeReader } from "@hearth/block";
+import {
+  type DatasetMeta,
+  isUnmerged,
+  mayInferDurations,
+  mayOverlap,
+  type RangeReader,
+  type SectionKind,
+} from "@hearth/block";
 import { DataLossError, InvalidArgumentError, NotFoundError } from "@hearth/errors";
 import {
   AllowedOmissions,
@@ -16,11 +23,12 @@ import { isFault, type KnownFaults } from "./leaf/fetch/known-faults.ts";
 import type { SectionCache } from "./leaf/fetch/section-cache.ts";
 import type { Symbolizer } from "./leaf/fetch/symbolizer.ts";
 import { idLookupOf, type LeafRequest } from "./leaf/leaf-request.ts";
+import { Neighbors } from "./leaf/select/neighbors.ts";
 import { SumSelector, UnsuitableRollup } from "./leaf/select/select-sums.ts";
 import { type Needs, readsSamples } from "./leaf/selection.ts";
 import { DatasetStacks } from "./leaf/stacks/dataset-stacks.ts";
 import type { SharedTables } from "./leaf/stacks/shared-tables.ts";
-import { type Postponed, readRows } from "./leaf/sum/dataset-reads.ts";
+import { readRowColumns, readRows } from "./leaf/sum/dataset-reads.ts";
 import { DatasetResults } from "./leaf/sum/dataset-results.ts";
 import { LeafSums } from "./leaf/sum/leaf-sums.ts";
 import { accumulatorOf } from "./queries/accumulators.ts";
@@ -92,8 +100,16 @@ async function attempt(
     accumulators.map((accumulator) => accumulator.needs),
     request,
   );
-  const first = openBlocks(request, needs, deps);
-  const { sources } = first;
+  const opened = openBlocks(request, needs, deps);
+  const { all, counted: sources, readers } = opened;
+  const omissions = new Omissions(request.allowedOmissions, deps.faults);
+  const neighbors = new Neighbors(request, all, {
+    slicer,
+    rowsOf: (source, stop) => readRowColumns(source, { request, needs }, stop),
+    // Uploads that are corrupt count as lost. If their profiles belong to the result, the dataset's own
+    // turn reports that.
+    onError: (source, error) => error instanceof DataLossError || omissions.add(source, error),
+  });
 
   // Cached results are used only if the leaf has a single query, which is what frontends send. With
   // several, we could skip a dataset's samples only if each of them had a cached result.
@@ -106,10 +122,9 @@ async function attempt(
     faultySubsamples,
     stacks: new DatasetStacks(leafTables, needs),
     sums: new SumSelector(request, sources),
-    postponed: new Map<DatasetMeta, Postponed>(),
+    neighbors,
   };
   const sums = new LeafSums(accumulators, sources, plan);
-  const omissions = new Omissions(request.allowedOmissions, deps.faults);
   // The rollups (downsampled copies of other blocks) that we skipped, by block ID. The value is
   // true if the rollup is corrupt or missing, and false if it only doesn't suit the query.
   const unusableRollups: Record<string, boolean> = {};
@@ -121,30 +136,24 @@ async function attempt(
     else omissions.add(source, error);
   };
   const readAhead = deps.readAhead * (request.downsampling && !readsSamples(needs) ? SUMS_AHEAD : 1);
-  const addAll = async (opened: OpenBlocks): Promise<void> => {
-    const prefetchAfter = segmentPrefetcher(request, opened.readers, deps, signal);
-    const steps = mapAhead(opened.sources.entries(), readAhead, async ([position, source]) => {
-      prefetchAfter(source.blockPosition);
-      const omit = (error: unknown): undefined => skip(source, error);
-      const read = await readRows(source, plan, signal).catch(omit);
-      return { source, add: () => read && sums.addRows(position, source, read, signal).catch(omit) };
-    });
-    for await (const { source, add } of steps) {
-      await slicer.yieldIfDue();
-      throwIfAborted(signal);
-      await add();
-      source.release();
-      deps.checkMemory?.();
-      if (accumulators.every((accumulator) => accumulator.hasExceededLimit?.())) break;
-    }
-  };
-  await addAll(first);
-  // Profiles without a duration were postponed until we knew how often their series uploads. Their
-  // datasets are now read again, usually from the cache, because keeping them all would take memory
-  // in proportion to the range.
-  const second = plan.postponed.size > 0 ? openBlocks(request, needs, deps, plan.postponed) : undefined;
-  if (second) await addAll(second);
-  const readers = [...first.readers, ...(second?.readers ?? [])];
+  const prefetchAfter = segmentPrefetcher(request, opened, deps, signal);
+  const steps = mapAhead(sources.entries(), readAhead, async ([position, source]) => {
+    prefetchAfter(source.blockPosition);
+    const omit = (error: unknown): undefined => skip(source, error);
+    const read = await readRows(source, plan, signal).catch(omit);
+    return { source, add: () => read && sums.addRows(position, source, read, signal).catch(omit) };
+  });
+  for await (const { source, add } of steps) {
+    await slicer.yieldIfDue();
+    throwIfAborted(signal);
+    await add();
+    source.release();
+    deps.checkMemory?.();
+    if (accumulators.every((accumulator) => accumulator.hasExceededLimit?.())) break;
+  }
+  // Internal labels and the service are the same in all series of a sender.
+  if (request.matchers.some(({ name }) => !name.startsWith("__") && name !== "service_name"))
+    for (const accumulator of accumulators) await accumulator.readUnselected?.(signal);
   const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
   const reports = accumulators.map((accumulator) => ({ report: accumulator.report(request.responseLimit) }));
   const matched =
@@ -164,25 +173,34 @@ async function attempt(
 }
 
 interface OpenBlocks {
-  readonly sources: readonly DatasetSource[];
+  readonly all: readonly DatasetSource[];
+  /** The datasets that may have a profile that counts. The others are read only as neighbors. */
+  readonly counted: readonly DatasetSource[];
   readonly readers: readonly CoalescingReader[];
 }
 
-/** @param only - the datasets to open. By default, all are. */
+/** These sections have the times of a dataset's uploads. */
+const ROW_SECTIONS: ReadonlySet<SectionKind> = new Set(["series", "profiles", "rows"]);
+
 function openBlocks(
   request: LeafRequest,
   needs: Needs,
   { openBlock, cache, faults, symbolizer }: LeafDeps,
-  only?: ReadonlyMap<DatasetMeta, unknown>,
 ): OpenBlocks {
+  const { proration, kinds } = request;
+  const neighborBlocks = new Set(request.neighborBlocks);
   const budget = new BufferBudget();
-  const sources: DatasetSource[] = [];
+  const [all, counted]: [DatasetSource[], DatasetSource[]] = [[], []];
   const readers = request.blocks.map((block, position) => {
+    const isCounted = (dataset: DatasetMeta): boolean =>
+      !neighborBlocks.has(block.id) && (!proration || mayOverlap(dataset, block.kind, kinds, proration));
+    const isNeeded = (dataset: DatasetMeta, kind: SectionKind): boolean =>
+      isCounted(dataset) || (ROW_SECTIONS.has(kind) && mayInferDurations(dataset, block.kind, kinds));
     const wanted = (): Extent[] =>
       wantedRanges(
         block,
         { ...request, needs },
-        (dataset, { kind }) => only?.has(dataset) === false || cache.has(itemKey(block, dataset, kind)),
+        (dataset, { kind }) => !isNeeded(dataset, kind) || cache.has(itemKey(block, dataset, kind)),
       );
     const reader = new CoalescingReader(openBlock(block), wanted, budget);
     for (const [dataset, { tenant }] of block.datasets.entries()) {
@@ -191,13 +209,17 @@ function openBlocks(
           `dataset belongs to a tenant that is not part of the request: tenant=${tenant} block=${block.id}`,
         );
       }
-      sources.push(
-        new DatasetSource(block, { block: position, dataset }, { reader, cache, faults, symbolizer }),
+      const source = new DatasetSource(
+        block,
+        { block: position, dataset },
+        { reader, cache, faults, symbolizer },
       );
+      all.push(source);
+      if (isCounted(source.meta)) counted.push(source);
     }
     return reader;
   });
-  return { sources: sources.filter(({ meta }) => only?.has(meta) ?? true), readers };
+  return { all, counted, readers };
 }
 
 /**
@@ -207,10 +229,11 @@ function openBlocks(
  */
 function segmentPrefetcher(
   { blocks }: LeafRequest,
-  readers: readonly CoalescingReader[],
+  { counted, readers }: OpenBlocks,
   { cache }: LeafDeps,
   signal: AbortSignal,
 ): (position: number) => void {
+  const wanted = new Set(counted.map(({ blockPosition }) => blockPosition));
   let next = 0;
   return (position) => {
     for (
@@ -221,7 +244,7 @@ function segmentPrefetcher(
       const block = blocks[next]!;
       const [first] = block.datasets;
       // If the rows of this unmerged dataset are cached, all that we need of it probably is too.
-      if (first && isUnmerged(first) && !cache.has(itemKey(block, first, "rows")))
+      if (wanted.has(next) && first && isUnmerged(first) && !cache.has(itemKey(block, first, "rows")))
         readers[next]!.prefetch(signal);
     }
   };

@@ -1,4 +1,4 @@
-import { blockMetaFromWire } from "@hearth/block";
+import { blockMetaFromWire, selectedKinds } from "@hearth/block";
 import {
   compileDeletion,
   conditionFromWire,
@@ -35,6 +35,7 @@ export function leafRequestFromWire(wire: InvokeRequest): LeafRequest {
     // signal this to the leaf by giving `endMs` a fractional part.
     endMs: Number(wire.proration?.readEndMs ?? wire.endTimeMs) + (wire.wholeEndMs ? 0.5 : 0),
     matchers: createMatchers(wire.matchers.map(conditionFromWire), MAX_MATCHING_STEPS.workerThread),
+    kinds: selectedKinds(wire.matchers),
     queries: wire.queries.map(validateQuery),
     blocks: wire.blocks.map(blockMetaFromWire),
     deletions: deletionsOfBlock(

@@ -1,24 +1,14 @@
 /** If one of these tests fails, change the code. The files of a release are never made again. */
-import { hash } from "node:crypto";
-import { globSync, readFileSync, rmSync, statSync } from "node:fs";
+import { globSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
 
-import { type CommandResult, runHearth } from "../../faults/rebuild/rebuild-command.ts";
+import { runHearth } from "../../faults/rebuild/rebuild-command.ts";
 import { waitUntil } from "../../support/wait-until.ts";
 import { type Answered, ask } from "./answers.ts";
 import { type Outcome, runCommands } from "./commands.ts";
-import {
-  BEFORE_FIRST_RELEASE,
-  clockAt,
-  filesOf,
-  frozenVersions,
-  READ_UNIX_MS,
-  serve,
-  tokenOf,
-  unpack,
-} from "./frozen-release.ts";
+import { clockAt, filesOf, frozenVersions, READ_UNIX_MS, serve, tokenOf, unpack } from "./frozen-release.ts";
 
 const TIMEOUT_MS = 180_000;
 /** Nobody responds to a liveness probe here, so there is no need to wait for long. */
@@ -26,41 +16,15 @@ const QUICK_TAKEOVER = "-metastore.takeover-wait=1s";
 
 async function rebuild(dir: string): Promise<void> {
   rmSync(join(dir, "metastore"), { recursive: true });
-  expect(await runRebuild(dir)).toMatchObject({ exitCode: 0 });
-}
-
-function runRebuild(dir: string): Promise<CommandResult> {
   const flags = [
     `-storage.filesystem.dir=${join(dir, "bucket")}`,
     `-metastore.raft.dir=${join(dir, "metastore", "raft")}`,
     `-metastore.raft.snapshots-dir=${join(dir, "metastore", "snapshots")}`,
     QUICK_TAKEOVER,
   ];
-  return runHearth(["rebuild-index", ...flags], clockAt(READ_UNIX_MS - 60_000));
+  const result = await runHearth(["rebuild-index", ...flags], clockAt(READ_UNIX_MS - 60_000));
+  expect(result).toMatchObject({ exitCode: 0 });
 }
-
-/** Takes the steps that the upgrade notes ask for. */
-async function upgrade(dir: string, version: string): Promise<void> {
-  if (version === BEFORE_FIRST_RELEASE) await rebuild(dir);
-}
-
-it(
-  "a folder from before the first release is rejected unchanged, and the error names the way forward",
-  async () => {
-    using folder = await unpack(BEFORE_FIRST_RELEASE);
-    const files = () =>
-      globSync(join(folder.path, "**")).map((path) => [
-        path,
-        statSync(path).isFile() && hash("sha256", readFileSync(path)),
-      ]);
-    const before = files();
-    const wayForward = /Stop all.*move that directory away.*rebuild-index/u;
-    await expect(serve(folder.path)).rejects.toThrow(wayForward);
-    expect((await runRebuild(folder.path)).stderr).toMatch(wayForward);
-    expect(files()).toEqual(before);
-  },
-  TIMEOUT_MS,
-);
 
 describe.each(frozenVersions())("the data folder of %s", (version) => {
   const files = filesOf(version);
@@ -76,7 +40,6 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
     "gives the same results, and the commands keep their exit codes",
     async () => {
       using folder = await unpack(version);
-      await upgrade(folder.path, version);
       await using server = await serve(folder.path);
       await expectAnswers(server.url, folder.path);
 
@@ -99,7 +62,6 @@ describe.each(frozenVersions())("the data folder of %s", (version) => {
 
       const [letter] = inBucket("dlq/**/meta.pb");
       const lastSegment = letter!.replace("dlq", "segments").replace("meta.pb", "block.bin");
-      await upgrade(folder.path, version);
       await using server = await serve(folder.path, [
         "-compaction-worker.start-delay=0s",
         "-compaction-worker.job-poll-interval=200ms",

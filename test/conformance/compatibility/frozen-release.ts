@@ -21,9 +21,6 @@ export const { version: VERSION } = JSON.parse(readFileSync(join(ROOT, "package.
  */
 export const READ_UNIX_MS = Date.parse("2026-03-10T19:00:00Z");
 
-/** A commit that people may have run. Only its bucket stays usable. */
-export const BEFORE_FIRST_RELEASE = "f4b1f088";
-
 const RELEASES = join(import.meta.dirname, "releases");
 const SHIFTED_CLOCK = pathToFileURL(join(ROOT, "test", "ui", "harness", "shifted-clock.mjs")).href;
 

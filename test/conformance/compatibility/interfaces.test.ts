@@ -9,7 +9,7 @@ import { COMMANDS } from "../../../cli/src/command-table.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { runBuf } from "./buf.ts";
 import { LINES } from "./commands.ts";
-import { BEFORE_FIRST_RELEASE, filesOf, frozenVersions, ROOT } from "./frozen-release.ts";
+import { filesOf, frozenVersions, ROOT } from "./frozen-release.ts";
 import { currentNames, PYROSCOPE_SETTINGS } from "./names.ts";
 
 /**
@@ -20,7 +20,7 @@ const NOT_FROZEN = ["open", "gate", "exec", "serve", "mcp", "complete"];
 
 /**
  * All messages must stay readable, because Hearth stores its own and sends them between versions.
- * From the first release on, Pyroscope's packages must also keep all their methods and fields.
+ * Pyroscope's packages must also keep all their methods and fields.
  */
 async function checkProtos(dir: string, version: string): Promise<void> {
   const config = parse(readFileSync(join(dir, "buf.yaml"), "utf8")) as { breaking: { ignore: string[] } };
@@ -34,8 +34,7 @@ async function checkProtos(dir: string, version: string): Promise<void> {
       filesOf(version).protobuf,
     );
   await check({ ...config.breaking, use: ["WIRE_JSON"] });
-  if (version !== BEFORE_FIRST_RELEASE)
-    await check({ ...config.breaking, ignore: ["proto/opentelemetry", "proto/hearth"] });
+  await check({ ...config.breaking, ignore: ["proto/opentelemetry", "proto/hearth"] });
 }
 
 it("every release in the changelog has been frozen with npm run generate -- release", () => {
@@ -43,7 +42,7 @@ it("every release in the changelog has been frozen with npm run generate -- rele
   const versions = [...released]
     .filter(([, , rest]) => !rest!.includes("unreleased"))
     .map(([, name]) => name);
-  expect(frozenVersions()).toEqual(expect.arrayContaining([BEFORE_FIRST_RELEASE, ...versions]));
+  expect(frozenVersions()).toEqual(expect.arrayContaining(versions));
 });
 
 it("the next release freezes an exit code of every command", () => {
@@ -90,7 +89,7 @@ it("a removed protobuf field counts as breaking", async () => {
       cpSync(join(ROOT, path), join(folder.path, path), { recursive: true });
     const path = join(folder.path, "proto", "hearth", "deletion", "v1", "deletion.proto");
     writeFileSync(path, readFileSync(path, "utf8").replace("bool whole_tenant = 15;", ""));
-    const breaking = checkProtos(folder.path, BEFORE_FIRST_RELEASE);
+    const breaking = checkProtos(folder.path, frozenVersions()[0]!);
     await expect(breaking).rejects.toThrow(/"whole_tenant" on message "Deletion" was deleted/u);
   } finally {
     folder.remove();

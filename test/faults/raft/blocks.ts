@@ -14,7 +14,7 @@ export function blockMeta(id: string, tenant: string): Uint8Array {
     { name: "service_name", value: "shop" },
   ];
   return packBlockMeta({
-    formatVersion: 4,
+    formatVersion: 5,
     id,
     tenant: "",
     shard: 1,

@@ -20,6 +20,7 @@ import {
   type SectionKind,
 } from "../block-meta.ts";
 import { expectKnownFormat } from "../format-versions.ts";
+import { reachOf } from "../reach.ts";
 import { kindOfLevel } from "../block-kind.ts";
 
 const KINDS: ReadonlyMap<number, SectionKind> = new Map([
@@ -172,6 +173,8 @@ function datasetToWire(dataset: DatasetMeta, strings: StringTable): WireDataset 
     name: strings.index(dataset.service),
     minTimeMs: BigInt(dataset.minTimeMs),
     maxTimeMs: BigInt(dataset.maxTimeMs),
+    rateReachMs: dataset.rateReachMs ?? 0,
+    gaugeReachMs: dataset.gaugeReachMs ?? 0,
     offset: BigInt(dataset.offset),
     sizeBytes: BigInt(dataset.sizeBytes),
     sections: dataset.sections.filter((section) => !isOptional(section)).map(sectionToWire),
@@ -200,6 +203,7 @@ function datasetFromWire(wire: WireDataset, text: (index: number) => string): Da
     service: text(wire.name),
     minTimeMs: toNumber(wire.minTimeMs),
     maxTimeMs: toNumber(wire.maxTimeMs),
+    ...reachOf(wire.rateReachMs, wire.gaugeReachMs),
     offset: toNumber(wire.offset),
     sizeBytes: toNumber(wire.sizeBytes),
     sections: [...wire.sections.map(sectionFromWire), ...optionalSectionsFromWire(wire.optionalSections)],

@@ -1,5 +1,5 @@
 /**
- * The payload of a dataset holds its sections and its counts. Only readers of the block need them,
+ * The payload of a dataset holds its sections, counts and reach. Only readers of the block need them,
  * so the metastore stores a payload as it arrives. The encoding is part of the metastore's Raft log
  * and snapshots, so changing it requires a new version of that state.
  */
@@ -7,13 +7,14 @@ import type { ByteReader, ByteWriter } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 
 import type { DatasetMeta, Section, SectionCodec, SectionKind } from "../block-meta.ts";
+import { type Reach, reachOf } from "../reach.ts";
 
 export type DatasetCounts = Pick<
   DatasetMeta,
   "seriesCount" | "profileCount" | "sampleCount" | "stacktraceCount" | "symbolBytes"
 >;
 
-export type DatasetPayload = DatasetCounts & Pick<DatasetMeta, "sections">;
+export type DatasetPayload = DatasetCounts & Reach & Pick<DatasetMeta, "sections">;
 
 /**
  * Kinds and codecs are stored as indexes into these lists, so add new ones only at the end.
@@ -37,7 +38,7 @@ const SECTION_KINDS: readonly (SectionKind | "retired")[] = [
 ];
 const SECTION_CODECS: readonly SectionCodec[] = ["none", "zstd"];
 
-/** `BlockMeta` messages have 32 bits for all counts but that of the samples. */
+/** `BlockMeta` messages have 32 bits for the reach, and for all counts but that of the samples. */
 const MAX_COUNT = 0xffff_ffff;
 
 export function encodePayload(dataset: DatasetMeta, out: ByteWriter): void {
@@ -55,6 +56,8 @@ export function encodePayload(dataset: DatasetMeta, out: ByteWriter): void {
   out.integer(dataset.sampleCount);
   out.integer(dataset.stacktraceCount);
   out.integer(dataset.symbolBytes);
+  out.integer(dataset.rateReachMs ?? 0);
+  out.integer(dataset.gaugeReachMs ?? 0);
 }
 
 /**
@@ -69,7 +72,11 @@ export function decodePayload(bytes: ByteReader, datasetOffset: number): Dataset
     const section = decodeSection(bytes, datasetOffset);
     if (section) sections.push(section);
   }
-  return { sections, ...readCounts(bytes) };
+  const counts = readCounts(bytes);
+  const [rateReachMs, gaugeReachMs] = [bytes.integer(), bytes.integer()];
+  if (Math.max(rateReachMs, gaugeReachMs) > MAX_COUNT)
+    throw new DataLossError("block: a dataset has a reach that is out of range");
+  return { sections, ...counts, ...reachOf(rateReachMs, gaugeReachMs) };
 }
 
 /**

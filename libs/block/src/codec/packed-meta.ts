@@ -199,26 +199,9 @@ function unpackDataset(dataset: OpaqueDataset): DatasetMeta {
   const { tenant, service, minTimeMs, maxTimeMs, offset, sizeBytes } = dataset;
   const labelSets = fillTemplate(dataset.template, service);
   const bytes = new ByteReader(dataset.payload);
-  const { sections, seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes } = decodePayload(
-    bytes,
-    offset,
-  );
+  const payload = decodePayload(bytes, offset);
   if (!bytes.isAtEnd) throw corrupt("has bytes after the end of a dataset");
-  return {
-    tenant,
-    service,
-    labelSets,
-    minTimeMs,
-    maxTimeMs,
-    offset,
-    sizeBytes,
-    sections,
-    seriesCount,
-    profileCount,
-    sampleCount,
-    stacktraceCount,
-    symbolBytes,
-  };
+  return { tenant, service, labelSets, minTimeMs, maxTimeMs, offset, sizeBytes, ...payload };
 }
 
 function numberIn(numbers: Map<string, number>, text: string): number {

@@ -1,16 +1,9 @@
 import { Arena, heap, type Memory } from "@hearth/columns";
 import { compileDeletion, type CompiledDeletion, type DataDeletion } from "../deletions/data-deletion.ts";
 import { DataLossError, invariant } from "@hearth/errors";
-import { labelValue } from "@hearth/labels";
-import { copyOfRows, type SamplePage, withFirstTimes } from "@hearth/profile";
+import { copyOfRows, type SamplePage } from "@hearth/profile";
 import { releaseBytes, throwIfAborted } from "@hearth/runtime";
-import {
-  type BlockMeta,
-  type DatasetMeta,
-  isUnmerged,
-  PROFILE_TYPE_LABEL,
-  type SectionKind,
-} from "../block-meta.ts";
+import { type BlockMeta, type DatasetMeta, isUnmerged, type SectionKind } from "../block-meta.ts";
 import { BlockWriter, type OpenDataset } from "../block-writer.ts";
 import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts";
 import { decodeDataset, SourceDatasetReads, SourceReader } from "./source-reader.ts";
@@ -139,7 +132,6 @@ export class BlockMerge<Sink extends ByteSink> {
   readonly #scratch = new Arena();
   readonly #pageValues: number;
   readonly #signal: AbortSignal;
-  readonly #kinds: ReadonlyMap<string, BlockKind>;
   readonly #readers: ReadonlyMap<string, SourceReader>;
   readonly #reads: SourceDatasetReads;
   /**
@@ -176,7 +168,6 @@ export class BlockMerge<Sink extends ByteSink> {
     this.#signal = signal;
     this.#pageValues = input.pageValues ?? PAGE_VALUES;
     const prefetchedBytes = PREFETCHED_SAMPLE_BYTES / (isShortLived(plan.kind) ? maxReads : sources.length);
-    this.#kinds = new Map(input.sources.map(({ meta }) => [meta.id, meta.kind]));
     this.#readers = new Map(
       sources.map(({ meta, reader }) => [meta.id, new SourceReader(meta, reader, prefetchedBytes)]),
     );
@@ -337,12 +328,7 @@ export class BlockMerge<Sink extends ByteSink> {
       : direct;
     const stacktraceCount = symbols.stacktraces.parent.length;
     const source = { block, meta: dataset, stored, stacktraceCount, reader, direct, arena: this.#pageArena };
-    const rows = withFirstTimes({
-      rows: stored.rows,
-      types: series.map(({ labels }) => labelValue(labels, PROFILE_TYPE_LABEL)),
-      resolutionMs: this.#kinds.get(block)!.resolutionMs,
-    });
-    return [{ series, rows, symbols, pages: (selected) => this.#pages(source, selected) }];
+    return [{ series, rows: stored.rows, symbols, pages: (selected) => this.#pages(source, selected) }];
   }
 
   async *#pages(source: PageSource, selected: Uint32Array): AsyncGenerator<SamplePage> {

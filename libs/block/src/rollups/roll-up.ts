@@ -106,7 +106,7 @@ const MAX_LABEL_VALUES = 10_000;
 const JOB_BYTES = { perRetainedSample: 256, perStack: 160 };
 /** The share of the job's memory that the summed rows may take, and so may inferring durations. */
 const ROWS_SHARE = 1 / 4;
-/** The memory needed to infer the duration of a row whose profile states none. */
+/** The memory needed to infer the duration of a row. */
 const INFERENCE_BYTES_PER_ROW = 64;
 const MAX_ATTEMPTS = 8;
 
@@ -129,7 +129,8 @@ class ServiceRollup {
   readonly #counts = { seriesCount: 0, profileCount: 0, sampleCount: 0, stacktraceCount: 0, symbolBytes: 0 };
   readonly #times = { minTimeMs: Infinity, maxTimeMs: 0 };
   readonly #inferrer = new DurationInferrer();
-  readonly #inferred = new Map<RollupSource, () => Uint32Array>();
+  /** The sources whose uploads `#inferrer` has. */
+  readonly #inferredTogether = new Set<RollupSource>();
   #rowsToInferCount = 0;
 
   /** @param sources - sorted by their start. */
@@ -147,7 +148,7 @@ class ServiceRollup {
     for (const source of this.#sources) {
       const rows = await readSourceRows(source, this.#job.period, this.#signal);
       this.#count(source, rows);
-      this.#collectWithoutDuration(source, rows);
+      this.#collectUploads(source, rows);
     }
     if (this.#counts.profileCount === 0) return;
     const { tenant, service } = this.#sources[0]!.meta;
@@ -157,15 +158,16 @@ class ServiceRollup {
   }
 
   /**
-   * Collects the rows without a duration, to infer their durations from all sources together. A
-   * source that exceeds the memory for this is inferred alone.
+   * Collects the uploads of a source, to infer durations from all sources together. A source that
+   * exceeds the memory for this is inferred alone.
    */
-  #collectWithoutDuration(source: RollupSource, part: SourceRows): void {
+  #collectUploads(source: RollupSource, part: SourceRows): void {
     const typed = typedRows(part);
-    const withoutDuration = new Intervals(typed).rowsWithoutDuration(sequence(part.rows.count));
-    this.#rowsToInferCount += withoutDuration.length;
-    if (this.#rowsToInferCount * INFERENCE_BYTES_PER_ROW <= ROWS_SHARE * this.#job.memoryBytes)
-      this.#inferred.set(source, this.#inferrer.add(typed, withoutDuration));
+    const toInfer = new Intervals(typed).rowsToInfer(sequence(part.rows.count));
+    this.#rowsToInferCount += toInfer.length;
+    if (this.#rowsToInferCount * INFERENCE_BYTES_PER_ROW > ROWS_SHARE * this.#job.memoryBytes) return;
+    this.#inferrer.add(typed, toInfer);
+    this.#inferredTogether.add(source);
   }
 
   #count({ meta }: RollupSource, { index, rows, selected, typeOf }: SourceRows): void {
@@ -238,7 +240,7 @@ class ServiceRollup {
         selected: duplicates.newRows(position, stored.index, stored.rows, stored.selected),
       };
       if (part.selected.length === 0) continue;
-      const measured = measureRows(part, this.#inferred.get(source)?.());
+      const measured = measureRows(part, this.#inferredTogether.has(source) ? this.#inferrer : undefined);
       const keys = hours.add(measured);
       minutes.add(measured);
       if (hours.sizeBytes + minutes.sizeBytes > ROWS_SHARE * memoryBytes) return "too many rows";

@@ -16,8 +16,8 @@ import {
   type Series,
   seriesKey,
   SharedProfiles,
+  type SentRows,
   type TypedRows,
-  withFirstTimes,
 } from "@hearth/profile";
 import { MAX_EFFECTIVE_DURATION_MS } from "@hearth/profile/cadence";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
@@ -84,17 +84,18 @@ const DURATION_BUCKET_COUNT = Math.ceil(MAX_EFFECTIVE_DURATION_MS / DURATION_BUC
 
 /**
  * @param dataset.resolutionMs - the interval that compaction has summed the rows over, if any.
- * @param inferredMs - each row's inferred duration. By default, `DurationInferrer` uses these rows
- *   alone.
+ * @param inferrer - has the uploads of this dataset and those around it. By default, the durations
+ *   are inferred from the selected rows alone.
  */
 export function measureRows(
   dataset: Pick<MeasuredRows, "index" | "rows" | "selected"> & Pick<TypedRows, "resolutionMs">,
-  inferredMs?: Uint32Array,
+  inferrer?: DurationInferrer,
 ): MeasuredRows {
   const { index, selected } = dataset;
   const typed = typedRows(dataset);
   const { rows } = typed;
-  inferredMs ??= new DurationInferrer().add(typed, new Intervals(typed).rowsWithoutDuration(selected))();
+  const toInfer = new Intervals(typed).rowsToInfer(selected);
+  const inferredMs = (inferrer ?? new DurationInferrer().add(typed, toInfer)).infer(typed, toInfer);
   const typeOf = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL)?.valueOf;
   const [sets, profiles] = [new Uint32Array(rows.count), new ProfileCounter()];
   for (const row of selected) sets[row] = profiles.add(rows, row, typeOf?.[rows.series[row]!] ?? 0);
@@ -247,16 +248,11 @@ export function typedRows(dataset: {
   readonly index: SeriesIndex;
   readonly rows: RowColumns;
   readonly resolutionMs?: number | undefined;
-}): TypedRows & Pick<SeriesIndex, "fingerprints"> {
+}): SentRows {
   const { index, rows, resolutionMs } = dataset;
   const column = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);
   const types: string[] = [];
   for (let series = 0; series < index.count; series++)
     types.push(column?.values[column.valueOf[series]! - 1] ?? "");
-  return {
-    rows: withFirstTimes({ rows, types, resolutionMs }),
-    types,
-    resolutionMs,
-    fingerprints: index.fingerprints,
-  };
+  return { rows, types, resolutionMs, fingerprints: index.fingerprints };
 }

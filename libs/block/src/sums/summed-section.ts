@@ -4,8 +4,14 @@
  */
 import { DataLossError } from "@hearth/errors";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
-import { Intervals, meanDurationMs, type ProfileRows, type RowColumns } from "@hearth/profile";
-import { MIN_CADENCE_MS } from "@hearth/profile/cadence";
+import {
+  DurationInferrer,
+  Intervals,
+  meanDurationMs,
+  type ProfileRows,
+  type RowColumns,
+} from "@hearth/profile";
+import { NEIGHBOR_MS } from "@hearth/profile/cadence";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { type EncodedSection, SectionReader, SectionWriter } from "../codec/section-codec.ts";
 import { sequence, sumOf } from "../subsamples/retained-samples.ts";
@@ -82,16 +88,18 @@ export function encodeMinutes({ series, rows }: ProfileRows, kind: BlockKind): E
     resolutionMs: kind.resolutionMs,
   };
   const minTimeMs = rows.timeMs.reduce((a, b) => Math.min(a, b));
-  const isShort = rows.timeMs.every((timeMs) => timeMs < minTimeMs + MIN_CADENCE_MS);
-  // Sums store durations, and this time span is too short to infer those that profiles omit.
-  if (isShort && new Intervals(typedRows(dataset)).rowsWithoutDuration(dataset.selected).length > 0)
-    return [];
+  // Sums store durations, and we infer those from this dataset alone. That matters little if it is
+  // long, or has several uploads of each sender.
+  const isShort = rows.timeMs.every((timeMs) => timeMs < minTimeMs + 2 * NEIGHBOR_MS);
+  const typed = typedRows(dataset);
+  const inferrer = new DurationInferrer().add(typed, new Intervals(typed).rowsToInfer(dataset.selected));
+  if (isShort && inferrer.hasLoneUploads()) return [];
   const varying = index.columns.filter(({ values, valueOf }) => values.length > 1 || valueOf.includes(0));
   const summer = new RowSummer(
     MINUTE_MS,
     varying.map(({ name }) => name).filter((name) => !isWorkloadOrVersionLabel(name)),
   );
-  summer.add(measureRows(dataset));
+  summer.add(measureRows(dataset, inferrer));
   const sums = summer.build();
   if (2 * sums.rows.count > rows.count) return [];
   return [encodeSummedRows(sums, { kind: "minutes", minTimeMs }, profileHashes(rows))];

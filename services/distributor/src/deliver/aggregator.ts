@@ -187,14 +187,6 @@ export interface KeyedBatch extends Batch {
 }
 
 /**
- * Returns whether aggregation is enabled for the tenant. This requires both the aggregation window
- * and the aggregation period to be set.
- */
-export function isAggregated({ aggregationWindowMs, aggregationPeriodMs }: TenantLimits): boolean {
-  return aggregationWindowMs > 0 && aggregationPeriodMs > 0;
-}
-
-/**
  * Attaches an aggregation key and an ID to each batch of a profile.
  *
  * @param labels - the labels as the client sent them. The session ID label is left out of the key,

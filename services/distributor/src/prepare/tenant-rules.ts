@@ -12,6 +12,7 @@ export function prepareLimitsOf(limits: TenantLimits): PrepareLimits {
     },
     disableLabelSanitization: limits.disableLabelSanitization,
     maxSessionsPerSeries: limits.maxSessionsPerSeries,
+    sumsSessions: isAggregated(limits),
     maxProfileSizeBytes: limits.maxProfileSizeBytes,
     maxProfileStacktraceSamples: limits.maxProfileStacktraceSamples,
     maxProfileStacktraceSampleLabels: limits.maxProfileStacktraceSampleLabels,
@@ -33,4 +34,12 @@ export function relabelConfigOf(limits: TenantLimits): RelabelConfig {
     defaultRules: limits.relabelDefaultRulesPosition,
     sampleTypes: limits.sampleTypeRelabelRules.map(toRelabelRule),
   };
+}
+
+/**
+ * Returns whether aggregation is enabled for the tenant. This requires both the aggregation window
+ * and the aggregation period to be set.
+ */
+export function isAggregated({ aggregationWindowMs, aggregationPeriodMs }: TenantLimits): boolean {
+  return aggregationWindowMs > 0 && aggregationPeriodMs > 0;
 }

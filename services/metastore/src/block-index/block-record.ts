@@ -183,25 +183,8 @@ export function decodeDataset(
   const maxTimeMs = minTimeMs + bytes.integer();
   const offset = bytes.integer();
   const sizeBytes = bytes.integer();
-  const { sections, seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes } = payloadOf(
-    bytes,
-    offset,
-  );
-  return {
-    tenant: descriptor.tenant,
-    service: descriptor.service,
-    labelSets: descriptor.labelSets,
-    minTimeMs,
-    maxTimeMs,
-    offset,
-    sizeBytes,
-    sections,
-    seriesCount,
-    profileCount,
-    sampleCount,
-    stacktraceCount,
-    symbolBytes,
-  };
+  const { tenant, service, labelSets } = descriptor;
+  return { tenant, service, labelSets, minTimeMs, maxTimeMs, offset, sizeBytes, ...payloadOf(bytes, offset) };
 }
 
 /** Reads the counts from a dataset's numeric fields, without decoding its sections. */

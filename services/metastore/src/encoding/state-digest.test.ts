@@ -88,8 +88,8 @@ describe("the digest of a state", () => {
   it("is the same in all programs of one version", () => {
     const state = stateAfter({}, { id: second, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({
-      version: 13,
-      digest: "18965ab780148534",
+      version: 14,
+      digest: "e39ce59d00bee7ea",
     });
   });
 });

@@ -1,4 +1,4 @@
-import { ANY_SPAN, type BlockMeta } from "@hearth/block";
+import { ANY_SPAN, type BlockMeta, type SelectedKinds } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/block/deletions";
 import type { LabelMatcher } from "@hearth/labels";
 import type { InvokeRequest, Query, SampleSelector } from "@hearth/proto/hearth/query/v1";
@@ -20,8 +20,12 @@ export interface LeafRequest extends Readonly<
   readonly endMs: number;
   /** The label matchers. A series is selected only if it satisfies all of them. */
   readonly matchers: readonly LabelMatcher[];
+  /** The kinds of profiles that the matchers leave. */
+  readonly kinds: SelectedKinds;
   readonly queries: readonly LeafQuery[];
   readonly blocks: readonly BlockMeta[];
+  /** See `InvokeRequest` in `query.proto`. */
+  readonly neighborBlocks?: readonly string[];
   /**
    * The deletions that apply to each block, keyed by the block's index in `blocks`. Queries skip
    * any row that a deletion covers.

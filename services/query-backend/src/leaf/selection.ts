@@ -2,6 +2,7 @@ import type { SeriesIndex } from "@hearth/labels";
 import type { Intervals, RowColumns, SampleColumns } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 import type { CallTree } from "./call-table.ts";
+import type { Sender } from "./select/neighbors.ts";
 import type { SubsampleChoice } from "./subsample-choice.ts";
 import type { IdLookup } from "./leaf-request.ts";
 
@@ -74,6 +75,8 @@ export interface Selection {
   readonly selected: Uint32Array;
   /** The time that each row covers. Present if rows count by their share within the range. */
   readonly intervals?: Intervals | undefined;
+  /** Returns the sender of a selected row. Present if some intervals were inferred. */
+  readonly senderOf?: ((row: number) => Sender) | undefined;
   /** The factor for each selected row's values, indexed by row. Absent if all factors are 1. */
   readonly weights?: Float64Array | undefined;
   /** Present if the result may be estimated from stored subsets of the samples. */

@@ -42,11 +42,12 @@ const SHARED_STACK_BYTES = 80;
  * @param sharedStackCount - the number of stacks in the thread's shared table of symbols.
  */
 export function leafNeed(
-  { blocks, queries, downsampling }: InvokeRequest,
+  { blocks, neighborBlocks, queries, downsampling }: InvokeRequest,
   { workingBytes, sharedStackCount }: Record<"workingBytes" | "sharedStackCount", number>,
 ): MemoryNeed {
   const needsStacks = queries.some(readsStacks);
   let [totalBytes, largestBytes, stackCount] = [0, 0, 0];
+  const neighbors = new Set(neighborBlocks);
   for (const block of blocks) {
     for (const dataset of block.datasets) {
       const has = (wanted: SectionKind): boolean =>
@@ -55,9 +56,10 @@ export function leafNeed(
       const isSummed =
         kindOfLevel(block.level).type === "rollup" || (downsampling?.minutes && has(SectionKind.MINUTES));
       const rowBytes = Math.min(rowBytesOf(dataset), isSummed ? SUMMED_ROWS_BYTES : Infinity);
-      const stackBytes = needsStacks
-        ? Math.min(stackBytesOf(dataset), isSubsample ? SUBSAMPLE_BYTES : Infinity)
-        : 0;
+      const stackBytes =
+        needsStacks && !neighbors.has(block.id)
+          ? Math.min(stackBytesOf(dataset), isSubsample ? SUBSAMPLE_BYTES : Infinity)
+          : 0;
       totalBytes += rowBytes + stackBytes;
       largestBytes = Math.max(largestBytes, rowBytes + stackBytes);
       stackCount += dataset.stacktraceCount;

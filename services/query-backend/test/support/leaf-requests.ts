@@ -20,6 +20,7 @@ export function requestOf(fields: Partial<LeafRequest>): LeafRequest {
     startMs: 0,
     endMs: Number.MAX_SAFE_INTEGER,
     matchers: [],
+    kinds: { rates: true, gauges: true },
     queries: [queryOf("tree")],
     blocks: [],
     deletions: new Map(),

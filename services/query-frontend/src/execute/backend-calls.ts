@@ -18,7 +18,7 @@ import type { CorruptBlocks } from "../corruption/corrupt-blocks.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { MemoryReservation, PartialResults } from "../partial-results.ts";
 import { sum } from "../plan/choose-sampling-interval.ts";
-import type { PlannedLeaf } from "../plan/lay-out.ts";
+import { type PlannedLeaf, requestedBlocks } from "../plan/lay-out.ts";
 import type { PlanBounds } from "../plan/plan-query.ts";
 import type { ReadPlan } from "../plan/plan-within-budget.ts";
 import { leafDeletions } from "../plan/planned-blocks.ts";
@@ -180,6 +180,7 @@ export class BackendCalls {
       const deletedMs = this.tenantsDeletedMs.get(tenant);
       return symbolizerEnabled ? [{ tenant, maxLocations, ...(deletedMs && { deletedMs }) }] : [];
     });
+    const blocks = requestedBlocks(leaf);
     const maxSamplingInterval =
       (downsampling?.maxSamplingInterval ?? 0) / SAMPLING_INTERVALS[leaf.refinement ?? 0]!;
     return {
@@ -187,8 +188,9 @@ export class BackendCalls {
       ...leafTimes(scope, leaf),
       matchers: [...scope.matchers],
       queries: [{ query }],
-      blocks: leaf.blocks.map(({ meta }) => meta),
-      ...leafDeletions(leaf.blocks),
+      blocks: blocks.map(({ meta }) => meta),
+      ...(leaf.neighbors && { neighborBlocks: leaf.neighbors.map(({ id }) => id) }),
+      ...leafDeletions(blocks),
       allowedOmissions: this.#context.isRetry
         ? AllowedOmissions.CORRUPT_OR_MISSING
         : AllowedOmissions.CORRUPT,

@@ -2,11 +2,10 @@ import { servicesByTenant } from "@hearth/block/services-by-tenant";
 import { DataLossError } from "@hearth/errors";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { InvokeResponse } from "@hearth/proto/hearth/query/v1";
-import type { QueryPlan } from "../plan/plan-query.ts";
 
+import { type Layout, requestedBlocks } from "../plan/lay-out.ts";
 import { type Matcher, PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL } from "../request/selectors.ts";
 import type { LabelQuery } from "./label-cache.ts";
-import type { PlannedBlock } from "../plan/planned-blocks.ts";
 
 /** A block in which some datasets could not be read and were left out of the query result. */
 export interface OmittedBlock {
@@ -24,14 +23,12 @@ export interface OmittedBlock {
  *
  * @throws {DataLossError} if a backend reports a dataset that it was not asked to read.
  */
-export function omittedBlocks(
-  { leaves }: QueryPlan<PlannedBlock>,
-  responses: readonly InvokeResponse[],
-): OmittedBlock[] {
+export function omittedBlocks({ leaves }: Layout, responses: readonly InvokeResponse[]): OmittedBlock[] {
   const found = new Map<string, OmittedBlock>();
   for (const [leaf, { omissions }] of responses.entries()) {
+    const blocks = omissions.length > 0 && leaves[leaf] ? requestedBlocks(leaves[leaf]) : [];
     for (const { block, dataset, isMissing, reason } of omissions) {
-      const planned = leaves[leaf]?.blocks[block];
+      const planned = blocks[block];
       const own = planned?.meta.datasets[dataset];
       // The backend skipped a dataset that we cannot identify. Fail the query, because the result
       // would otherwise be incomplete without any warning.

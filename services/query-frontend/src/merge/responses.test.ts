@@ -191,9 +191,9 @@ describe("SelectSeries", () => {
     ]);
   });
 
-  it("looks as far beyond its steps as a profile can reach", async () => {
+  it("looks as far beyond its steps as a profile and its neighbors can reach", async () => {
     await client.selectSeries(request);
-    const range = { startTimeMs: times.start - 3_615_000n, endTimeMs: times.end + 3_600_000n };
+    const range = { startTimeMs: times.start - 3_915_000n, endTimeMs: times.end + 3_600_000n };
     expect(test.metastore.queries).toMatchObject([range]);
     const proration = { startMs: Number(times.start) - 15_000, endMs: END_MS };
     expect(test.backend.requests).toMatchObject([

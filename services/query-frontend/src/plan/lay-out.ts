@@ -7,6 +7,7 @@ import { rollupPeriodOf, type TimeSpan, SAMPLING_INTERVALS, kindOfLevel } from "
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
+import { BlockRoles } from "./block-roles.ts";
 import { planBlocks, type PlanBounds, planQuery, type QueryLeaf, readBytesOf } from "./plan-query.ts";
 import { type PlannedBlock, TIME_SERIES_SECTIONS, sectionBytes } from "./planned-blocks.ts";
 import { type QueryScope, boundsOf, leafRange } from "./query-scope.ts";
@@ -18,6 +19,8 @@ export interface PlannedLeaf extends QueryLeaf<PlannedBlock> {
    * query's, by this many entries of `SAMPLING_INTERVALS`.
    */
   readonly refinement?: number;
+  /** See `neighbor_blocks` in `query.proto`. */
+  readonly neighbors?: readonly PlannedBlock[];
 }
 
 export interface Layout {
@@ -67,11 +70,12 @@ export function* layOutExact(
   scope: QueryScope,
   bounds: PlanBounds,
 ): Stepwise<Layout> {
+  const roles = yield* BlockRoles.of(blocks, scope);
   const { leaves, readBytes } = yield* planQuery(
-    blocks.map((block) => withLikelyBytes(block, scope)),
+    roles.counted.map((block) => withLikelyBytes(block, scope)),
     boundsOf(scope, bounds),
   );
-  return { leaves: leaves.filter((leaf) => hasTime(leaf, scope)), readBytes };
+  return { leaves: yield* completed(leaves, roles, scope), readBytes };
 }
 
 /**
@@ -82,15 +86,17 @@ export function* layOutDownsampled(
   scope: QueryScope,
   bounds: PlanBounds,
 ): Stepwise<Layout> {
-  const [rollups, blocks]: [PlannedBlock[], PlannedBlock[]] = [[], []];
+  const [rollups, others]: [PlannedBlock[], PlannedBlock[]] = [[], []];
   for (const block of found) {
     const readBytes = sum(block.meta.datasets.map((dataset) => downsampledBytes(dataset, scope)));
-    (kindOfLevel(block.meta.level).type === "rollup" ? rollups : blocks).push({ ...block, readBytes });
+    (kindOfLevel(block.meta.level).type === "rollup" ? rollups : others).push({ ...block, readBytes });
     yield;
   }
   const window = rollupWindowOf(scope);
-  if (!window || rollups.length === 0) return yield* layOutExact(blocks, scope, bounds);
+  if (!window || rollups.length === 0) return yield* layOutExact(others, scope, bounds);
 
+  const roles = yield* BlockRoles.of(others, scope);
+  const blocks = roles.counted;
   const own = boundsOf(scope, bounds);
   const leaves: PlannedLeaf[] = (yield* planBlocks(rollups, own)).leaves.map((leaf) => clipped(leaf, window));
   for (const { refinement, ...span } of spansOf(window, scope)) {
@@ -110,9 +116,29 @@ export function* layOutDownsampled(
   const all = [...rollups, ...blocks];
   const readBytes = readBytesOf(all, bounds);
   // Each leaf works through the names of all its functions, so one is much cheaper than several.
-  if (!scope.allowedDownsampling?.steps && readBytes + all.length * own.blockCostBytes <= own.leafBytes)
-    return { leaves: [{ blocks: all, fromMs: -Infinity, beforeMs: Infinity }], readBytes, rolledUp };
-  return { leaves: leaves.filter((leaf) => hasTime(leaf, scope)), readBytes, rolledUp };
+  const fitsOneLeaf =
+    !scope.allowedDownsampling?.steps && readBytes + all.length * own.blockCostBytes <= own.leafBytes;
+  const chosen = fitsOneLeaf ? [{ blocks: all, fromMs: -Infinity, beforeMs: Infinity }] : leaves;
+  return { leaves: yield* completed(chosen, roles, scope), readBytes, rolledUp };
+}
+
+/** Returns the blocks of a leaf in the order of its request, in which the neighbors come last. */
+export function requestedBlocks({ blocks, neighbors = [] }: PlannedLeaf): readonly PlannedBlock[] {
+  return neighbors.length === 0 ? blocks : [...blocks, ...neighbors];
+}
+
+/** Drops the leaves that have no time within the range, and gives the others their neighbors. */
+function* completed(
+  leaves: readonly PlannedLeaf[],
+  roles: BlockRoles,
+  scope: QueryScope,
+): Stepwise<PlannedLeaf[]> {
+  const kept: PlannedLeaf[] = [];
+  for (const leaf of leaves.filter((each) => hasTime(each, scope))) {
+    const neighbors = yield* roles.neighborsOf(leaf);
+    kept.push(neighbors.length === 0 ? leaf : { ...leaf, neighbors });
+  }
+  return kept;
 }
 
 /**

@@ -34,7 +34,7 @@ export interface PlanBounds {
   readonly maxReadBytes: number;
   /**
    * If set, a service is only divided by time, and only where both sides span at least this long.
-   * A backend that measures the intervals between profiles needs to see enough of them.
+   * A backend that infers intervals also reads the service's rows around its own, in all shards.
    */
   readonly minLeafMs?: number;
 }

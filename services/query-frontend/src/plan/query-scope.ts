@@ -1,5 +1,5 @@
 import { type TimeSpan, DOWNSAMPLED_KINDS, kindOfLevel } from "@hearth/block";
-import { MAX_EFFECTIVE_DURATION_MS, MIN_CADENCE_MS } from "@hearth/profile/cadence";
+import { MAX_EFFECTIVE_DURATION_MS, NEIGHBOR_MS } from "@hearth/profile/cadence";
 import type { SectionKind } from "@hearth/proto/hearth/block/v1";
 
 import type { PlanBounds, QueryLeaf } from "./plan-query.ts";
@@ -27,8 +27,6 @@ export interface QueryScope {
   readonly wholeSums?: boolean;
   /** If unset, profiles count whole, by their timestamp. */
   readonly proration?: Proration | undefined;
-  /** Rows are read this far outside a prorated range. By default, as far as a profile can last. */
-  readonly marginMs?: number | undefined;
   /** Whether backends probably buffer all rows of a leaf, to infer their durations. */
   readonly keepsRows?: boolean;
 }
@@ -109,7 +107,7 @@ export function boundsOf(
     maxLeaves: Math.min(usual.maxLeaves, maxLeaves),
     leafBytes: usual.leafBytes / divisor,
     blockCostBytes: usual.blockCostBytes / divisor,
-    ...(proration && { minLeafMs: MIN_CADENCE_MS }),
+    ...(proration && { minLeafMs: 2 * NEIGHBOR_MS }),
   };
 }
 
@@ -119,10 +117,10 @@ export function boundsOf(
  * single profiles. The default is the longest such interval.
  */
 export function outerRange(
-  { range, wholeSums, proration, marginMs }: QueryScope,
+  { range, wholeSums, proration }: QueryScope,
   blockResolutionMs = DOWNSAMPLED_KINDS.at(-1)!.resolutionMs,
 ): QueryRange {
-  if (proration) return withMargins(range, marginMs);
+  if (proration) return withMargins(range);
   const resolutionMs = wholeSums && blockResolutionMs;
   if (!resolutionMs) return range;
   const floor = (timeMs: number): number => Math.floor(timeMs / resolutionMs) * resolutionMs;
@@ -130,17 +128,18 @@ export function outerRange(
 }
 
 /**
- * Returns the timestamps that matter for a prorated range. Earlier profiles can reach into it. So
- * can later sums, which have the time of their last profile.
+ * Returns the timestamps that can matter for a prorated range. Earlier profiles can reach into it, and
+ * have neighbors of their own. Later sums can too, because they have the time of their last profile.
+ * The metadata of the blocks in this time then tells which of them do.
  */
-export function withMargins(
-  { startMs, endMs }: QueryRange,
-  marginMs = MAX_EFFECTIVE_DURATION_MS,
-): QueryRange {
-  return { startMs: startMs - marginMs, endMs: endMs + marginMs };
+export function withMargins({ startMs, endMs }: QueryRange): QueryRange {
+  return {
+    startMs: startMs - MAX_EFFECTIVE_DURATION_MS - NEIGHBOR_MS,
+    endMs: endMs + MAX_EFFECTIVE_DURATION_MS,
+  };
 }
 
-/** Tells whether a block that the metastore has found in the {@link outerRange} must be read. */
+/** Tells whether a block that the metastore has found in the {@link outerRange} is of interest. */
 export function isInScope({ meta, minTimeMs, maxTimeMs }: PlannedBlock, scope: QueryScope): boolean {
   const { startMs, endMs } = outerRange(scope, kindOfLevel(meta.level).resolutionMs ?? 0);
   return !scope.wholeSums || (minTimeMs <= endMs && maxTimeMs >= startMs);

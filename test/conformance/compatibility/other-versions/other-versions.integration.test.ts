@@ -1,22 +1,22 @@
 /**
  * `517cc557.tar.gz` is a data folder that the server of that commit left behind when it was killed.
  * It has a log of state version 7, a snapshot, segments of the formats 2 and 3, and a compacted
- * block of format 2. `merged-v3.bin` is a compacted block of format 3. Never regenerate them with a
+ * block of format 2. `merged-v4.bin` is a compacted block of format 4. Never regenerate them with a
  * later build.
  */
 import { copyFileSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
-import { STATE_VERSION } from "../../../../services/metastore/src/state/command-codec.ts";
+import { STATE_VERSION, STATE_VERSIONS } from "../../../../services/metastore/src/state/command-codec.ts";
 import { runHearth } from "../../../faults/rebuild/rebuild-command.ts";
 import { runProgram } from "../../../support/commands.ts";
 import { ServerProcess } from "../../../support/server-process.ts";
 import { temporaryFolder, type TemporaryFolder } from "../../../support/temporary-folder.ts";
 
 const TIMEOUT_MS = 60_000;
-const OLDER_FILES = /directory \S+raft was written by an older version .* away.*rebuild-index/u;
-const OLDER_BLOCK = /block blocks\S+ was written by an older version .*version=2 supported=4/u;
+const OLDER_FILES = /directory \S+raft was written by an older version .*empty folders/u;
+const OLDER_BLOCK = /block blocks\S+ was written by an older version .*version=2 supported=5/u;
 
 let folder: TemporaryFolder;
 beforeEach(async () => {
@@ -29,10 +29,10 @@ const at = (path: string): string => join(folder.path, path);
 const mark = (version: number): void => writeFileSync(at("metastore/raft/state-version"), `${version}\n`);
 const loseMetastore = (): void => rmSync(at("metastore"), { recursive: true });
 
-function keepOnlyBlocksOfFormat3(): void {
+function keepOnlyBlocksOfFormat4(): void {
   loseMetastore();
   for (const path of globSync(at("bucket/blocks/**/block.bin")))
-    copyFileSync(join(import.meta.dirname, "merged-v3.bin"), path);
+    copyFileSync(join(import.meta.dirname, "merged-v4.bin"), path);
 }
 
 /** Returns the path of everything below `path`, with the bytes of the files. */
@@ -67,6 +67,11 @@ describe("the data of another version", () => {
   it.each<{ name: string; prepare?: () => void; command?: string; want: RegExp }>([
     { name: "the server", want: OLDER_FILES },
     { name: "rebuild-index", command: "rebuild-index", want: OLDER_FILES },
+    {
+      name: "a server that is one version newer",
+      prepare: () => mark(STATE_VERSIONS.oldest - 1),
+      want: OLDER_FILES,
+    },
     { name: "a server that has only the bucket", prepare: loseMetastore, want: OLDER_BLOCK },
     {
       name: "rebuild-index with only the bucket",
@@ -75,9 +80,9 @@ describe("the data of another version", () => {
       want: OLDER_BLOCK,
     },
     {
-      name: "a server that has only blocks of format 3",
-      prepare: keepOnlyBlocksOfFormat3,
-      want: /block blocks\S+ was written by an older version .*version=3 supported=4/u,
+      name: "a server that has only blocks of format 4",
+      prepare: keepOnlyBlocksOfFormat4,
+      want: /block blocks\S+ was written by an older version .*version=4 supported=5/u,
     },
     {
       name: "a server that is too old",

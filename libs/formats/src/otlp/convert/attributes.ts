@@ -1,4 +1,4 @@
-import { xxHash64 } from "@hearth/profile";
+import { senderOfHash, xxHash64 } from "@hearth/profile";
 import type { OtlpAttribute, OtlpStrings } from "../export/otlp-export.ts";
 
 /** An attribute with its string indexes resolved. */
@@ -79,6 +79,15 @@ export class AttributeReader {
     const hashes = attributes.flatMap(({ key, value }) => [this.hashOf(key), this.hashOf(value)]);
     const bytes = new Uint8Array(BigUint64Array.from(hashes).buffer);
     return new Uint8Array(BigUint64Array.of(xxHash64(bytes), xxHash64(bytes, 1n)).buffer);
+  }
+
+  /** Like `senderOf` in `@hearth/profile`, for attributes in any order. */
+  senderOf(attributes: readonly TextAttribute[]): number {
+    const sum = attributes.reduce(
+      (all, { key, value }) => all + (this.hashOf(key) | 1n) * this.hashOf(value),
+      0n,
+    );
+    return senderOfHash(sum);
   }
 
   /** Returns the hash of a string, and caches it for later calls. */

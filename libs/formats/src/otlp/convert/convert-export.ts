@@ -232,6 +232,7 @@ class ExportConverter {
         period: kind.periodType === undefined ? 0 : Math.max(0, Number(period)),
         timeNanos,
         durationNanos: Number(durationNanos) || (this.#options.defaultDurationNanos ?? 0),
+        sender: labels.sender,
       },
       uploadId: profile.id,
       labels: firstGroup.labels,

@@ -324,3 +324,10 @@ describe("buildServices", () => {
     expect(profileId.slice(0, 16)).not.toEqual(profileId.slice(16));
   });
 });
+
+it("a sender is told by its resource's attributes, in any order", () => {
+  const [service, pod] = [text("service.name", "api"), text("k8s.pod.name", "a")];
+  const senderOf = (...resource: JsonObject[]): number => convert({ resource }).profiles[0]!.header.sender;
+  expect(senderOf(service, pod)).toBe(senderOf(pod, service));
+  expect(senderOf(service, pod)).not.toBe(senderOf(service, text("k8s.pod.name", "b")));
+});

@@ -55,6 +55,8 @@ export class ScopeLabels {
    * resources apart even if they have the same labels.
    */
   readonly identity: Uint8Array;
+  /** See `RowColumns.sender`. */
+  readonly sender: number;
   /** Whether the eBPF profiler has made the profiles. */
   readonly isEbpf: boolean;
   #trimmedCount = 0;
@@ -74,6 +76,7 @@ export class ScopeLabels {
     this.isEbpf = scope.name.includes(EBPF_SCOPE);
     this.#prepareLabels = options.prepareLabels;
     this.identity = reader.identityOf(all);
+    this.sender = reader.senderOf(all);
   }
 
   /**

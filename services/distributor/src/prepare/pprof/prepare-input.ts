@@ -35,6 +35,8 @@ export interface PrepareLimits {
   readonly disableLabelSanitization: boolean;
   /** The maximum number of distinct session IDs per series. 0 removes session IDs. */
   readonly maxSessionsPerSeries: number;
+  /** Whether aggregation may sum the profiles of several sessions, which makes them one sender. */
+  readonly sumsSessions?: boolean;
   readonly maxProfileSizeBytes: number;
   readonly maxProfileStacktraceSamples: number;
   readonly maxProfileStacktraceSampleLabels: number;

@@ -17,7 +17,7 @@ import {
   type PprofProfile,
 } from "@hearth/formats/pprof";
 import { labelValue, reduceSessionId, sortLabels, type Labels } from "@hearth/labels";
-import { isPreciseTime, profileIdOf, type ProfileHeader, type TypeAndUnit } from "@hearth/profile";
+import { isPreciseTime, profileIdOf, senderOf, type ProfileHeader, type TypeAndUnit } from "@hearth/profile";
 import { scaledLimit, releaseBytes } from "@hearth/runtime";
 import { askForMemory } from "@hearth/worker-pool";
 
@@ -177,6 +177,7 @@ function prepare(
   const header = headerOf(profile, types, {
     timeNanos,
     durationNanos: Math.max(0, Number(durationNanos)),
+    sender: senderOf(limits.sumsSessions ? reduceSessionId(receivedLabels, 0) : receivedLabels),
     profileId: profileIdOf({
       tenant: input.tenant,
       labels,
@@ -253,7 +254,7 @@ function checkAndNormalize(
 function headerOf(
   profile: WorkingProfile,
   sampleTypes: readonly TypeAndUnit[],
-  identity: Pick<ProfileHeader, "timeNanos" | "durationNanos" | "profileId">,
+  identity: Pick<ProfileHeader, "timeNanos" | "durationNanos" | "sender" | "profileId">,
 ): ProfileHeader {
   const { periodType, period } = profile.pprof;
   return {

@@ -135,3 +135,38 @@ describe("a request ID as a sample label", () => {
     },
   );
 });
+
+describe("the sender of a profile's rows", () => {
+  const labels = { __name__: "process_cpu", service_name: "shop" };
+  const [first, second] = ["00000000000000a1", "00000000000000b2"].map((id) => ({
+    ...labels,
+    __session_id__: id,
+  }));
+  const sendersOf = (changes: InputChanges, sampleLabels = {}): number[] => [
+    ...prepared(bodyOf(sampleLabels), changes).services[0]!.profile.rows.sender!,
+  ];
+
+  it("is the same in all series that sample labels make", () => {
+    const [sender] = sendersOf({ labels });
+    expect(sendersOf({ labels }, { job: "export" })).toEqual([sender, sender]);
+  });
+
+  it.each([
+    { name: "another pod", a: labels, b: { ...labels, pod: "b" }, isSame: false },
+    { name: "another session, which is not stored", a: first!, b: second!, isSame: false },
+    {
+      name: "another session that aggregation may add",
+      a: first!,
+      b: second!,
+      sumsSessions: true,
+      isSame: true,
+    },
+  ])("is the same for $name: $isSame", ({ a, b, sumsSessions = false, isSame }) => {
+    const [ofA, ofB] = [a, b].map((own) => sendersOf({ labels: own, limits: { sumsSessions } })[0]);
+    expect(ofA === ofB).toBe(isSame);
+  });
+
+  it("is odd, which marks a single process, only with a session", () => {
+    expect([labels, first!].map((own) => sendersOf({ labels: own })[0]! % 2)).toEqual([0, 1]);
+  });
+});

@@ -174,7 +174,7 @@ export interface RangeRequest extends Pick<LeafRequest, "matchers" | "downsampli
  * a matching series, the series sections are fetched separately. That way, we can skip the other
  * sections when no series matches.
  *
- * @param isKnown - returns whether a section is already cached.
+ * @param isKnown - returns whether a section is already cached, or will not be read.
  */
 export function wantedRanges(
   { datasets }: Pick<BlockMeta, "datasets">,
@@ -205,10 +205,9 @@ function wantedKinds(
   dataset: DatasetMeta,
   { needs, downsampling, proration }: RangeRequest,
 ): ReadonlySet<SectionKind> {
-  // A dataset outside the time range is read in case a profile lasts into the range. Its rows
-  // usually show that none does, and then no samples are needed.
-  const isOutside =
-    proration && (dataset.maxTimeMs < proration.startMs - MINUTE_MS || dataset.minTimeMs > proration.endMs);
+  // A dataset well before the range is read in case a profile lasts into it. Its rows usually show
+  // that none does, and then no samples are needed.
+  const isOutside = proration && dataset.maxTimeMs < proration.startMs - MINUTE_MS;
   const readsStacks = readsSamples(needs) && !isOutside;
   // An unmerged dataset (pushes that have not been compacted) is small, so we fetch it at once
   // instead of its series first.

@@ -107,6 +107,11 @@ export class DatasetSource {
     return this.#block.id;
   }
 
+  /** Is the same for all datasets of a tenant's service. */
+  get serviceKey(): string {
+    return `${this.meta.tenant}/${this.meta.service}`;
+  }
+
   get isRollup(): boolean {
     return this.#block.kind.type === "rollup";
   }

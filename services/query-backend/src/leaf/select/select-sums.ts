@@ -39,7 +39,7 @@ export class SumSelector {
     this.#request = request;
     this.#byService = Map.groupBy(
       request.downsampling?.minutes ? sources.filter(({ isRollup }) => !isRollup) : [],
-      serviceOf,
+      ({ serviceKey }) => serviceKey,
     );
     this.#needsLabel = (name) =>
       matchers.some((matcher) => matcher.name === name) || queries.some((query) => reportsLabel(query, name));
@@ -111,7 +111,7 @@ export class SumSelector {
 
   async #mayHaveDuplicates(source: DatasetSource, signal: AbortSignal): Promise<boolean> {
     const { minTimeMs, maxTimeMs } = source.meta;
-    for (const other of this.#byService.get(serviceOf(source))!) {
+    for (const other of this.#byService.get(source.serviceKey)!) {
       if (other.meta === source.meta || other.meta.minTimeMs > maxTimeMs || other.meta.maxTimeMs < minTimeMs)
         continue;
       if (hashesIntersect(await source.hashes(signal), await other.hashes(signal))) return true;
@@ -142,10 +142,6 @@ function wholeMinutes(sums: Selection, { startMs, endMs, proration }: LeafReques
       ? touching.filter((row) => !partialMinutes.has(minuteOf(rows.timeMs[row]!)))
       : touching;
   return { sums: { ...sums, selected }, partialMinutes };
-}
-
-function serviceOf({ meta }: DatasetSource): string {
-  return `${meta.tenant}/${meta.service}`;
 }
 
 function reportsLabel({ case: kind, value: query }: LeafQuery, name: string): boolean {

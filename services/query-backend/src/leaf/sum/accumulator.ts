@@ -19,6 +19,8 @@ export interface Accumulator {
   endDataset?(): void;
   /** Receives the pages instead of `add`, so that each dataset's result can be cached. */
   readonly reducer?: Reducer;
+  /** Called after the last dataset, if a matcher may have left out some profiles of a sender. */
+  readUnselected?(signal: AbortSignal): Promise<void>;
   /** Tells whether the query has exceeded a limit, so that further datasets would be of no use. */
   hasExceededLimit?(): boolean;
   /**

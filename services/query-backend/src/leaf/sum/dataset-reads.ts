@@ -1,8 +1,9 @@
-import { type DatasetMeta, hasSection, downsamplePage, typedRows } from "@hearth/block";
+import { hasSection, downsamplePage } from "@hearth/block";
 import { Arena } from "@hearth/columns";
 import { withQueriedProfileNames, selectSeries } from "@hearth/labels";
-import { Intervals, type RowColumns, type SamplePage } from "@hearth/profile";
+import type { RowColumns, SamplePage } from "@hearth/profile";
 import type { Pages } from "../fetch/sample-pages.ts";
+import type { Neighbors } from "../select/neighbors.ts";
 import { prorateRows } from "../select/prorate.ts";
 import type { DatasetResults, CacheLookup } from "./dataset-results.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
@@ -28,7 +29,7 @@ export interface ReadPlan {
   /** The IDs of the blocks whose subsamples have turned out to be unreadable. */
   readonly faultySubsamples: ReadonlySet<string>;
   readonly results: DatasetResults | undefined;
-  readonly postponed: Map<DatasetMeta, Postponed>;
+  readonly neighbors: Neighbors;
 }
 
 /**
@@ -42,21 +43,6 @@ export interface SelectedRows {
   readonly lookup?: CacheLookup | undefined;
   /** Present for a small dataset whose result is not cached. */
   readonly pages?: Pages<Selection>;
-  /** The rows whose duration must be inferred. If there are any, `selection` has no weights yet. */
-  readonly withoutDuration?: Uint32Array;
-}
-
-/**
- * A dataset whose rows state no duration is summed in a second pass, after the durations have been
- * inferred from all datasets. This is what the first pass leaves for it.
- */
-export interface Postponed {
-  /** The selected rows, without duplicate profiles. */
-  readonly selected: Uint32Array;
-  /**
-   * Returns the inferred durations, once all datasets have been seen. See `DurationInferrer.add`.
-   */
-  readonly inferredMs: () => Uint32Array;
 }
 
 const NO_ROWS = new Uint32Array(0);
@@ -78,7 +64,7 @@ export async function readRows(
   if (needs.ids) await source.findIds(needs.ids.lists, signal);
   if (source.lacksIds && needs.ids?.otherwise === "nothing") return undefined;
   const summed = request.downsampling?.minutes && !source.isRollup && (await sums.ofBlock(source, signal));
-  const minutes = summed ? prorated(summed.sums, plan) : undefined;
+  const minutes = summed ? await prorated(source, summed.sums, plan, signal) : undefined;
   if (minutes && !needs.rows) return { selection: minutes };
   const needsMore = !summed || summed.partialMinutes.size > 0;
   const all =
@@ -88,26 +74,46 @@ export async function readRows(
   const { rows } = all;
   if (!rows) return { selection: all };
 
-  const known = plan.postponed.get(source.meta);
-  let selected = known?.selected ?? needs.chooseRows?.(rows, all.selected) ?? all.selected;
+  let selected = needs.chooseRows?.(rows, all.selected) ?? all.selected;
   if (summed) selected = selected.filter((row) => summed.partialMinutes.has(minuteOf(rows.timeMs[row]!)));
-  if (request.proration && !known) {
-    const withoutDuration = new Intervals(typedRows({ ...all, rows })).rowsWithoutDuration(all.selected);
-    if (withoutDuration.length > 0) return { selection: { ...all, selected }, withoutDuration };
-  }
-  const selection = prorated({ ...all, selected }, plan, known?.inferredMs());
+  const selection = await prorated(source, { ...all, selected }, plan, signal);
   return minutes ? { minutes, selection } : chooseSamples(source, selection, plan, signal);
 }
 
-function prorated(
+/** Loads the rows of a dataset, without the columns that only tell where its samples are, if it can. */
+export function readRowColumns(
+  source: DatasetSource,
+  { request, needs }: Pick<ReadPlan, "request" | "needs">,
+  signal: AbortSignal,
+): Promise<RowColumns> {
+  // Sums and subsamples need only the totals of rows.
+  const hasSubstitute = request.downsampling?.maxSamplingInterval
+    ? hasSection(source.meta, "subsamples")
+    : !readsSamples(needs);
+  const onlyTotals = needs.onlyTotals || (request.downsampling && hasSubstitute);
+  return onlyTotals ? source.totals(signal) : source.rows(signal);
+}
+
+async function prorated(
+  source: DatasetSource,
   selection: Selection,
-  { request: { proration }, needs }: ReadPlan,
-  inferredMs?: Uint32Array,
-): Selection {
+  { request: { proration }, needs, neighbors }: ReadPlan,
+  signal: AbortSignal,
+): Promise<Selection> {
   if (!proration) return selection;
-  const intervals = new Intervals(typedRows({ ...selection, rows: selection.rows! }), inferredMs);
+  const { intervals, senderOf } = await neighbors.intervalsOf(
+    source,
+    { ...selection, rows: selection.rows! },
+    proration,
+    signal,
+  );
   // A chart of totals weights each row for each step anyway.
-  return { ...selection, intervals, ...(!needs.onlyTotals && prorateRows(selection, intervals, proration)) };
+  return {
+    ...selection,
+    intervals,
+    senderOf,
+    ...(!needs.onlyTotals && prorateRows(selection, intervals, proration)),
+  };
 }
 
 /** Chooses the subsample to read. The samples of a small dataset are read ahead too. */
@@ -140,12 +146,7 @@ async function selectSingleRows(
   const index = withQueriedProfileNames(stored, request.matchers);
   const matching = selectSeries(index, request.matchers);
   const ranges = deletedRangesOf(stored, meta, request.deletions.get(block) ?? []);
-  // Sums and subsamples need only the totals of rows. The other columns tell where all samples are.
-  const hasSubstitute = request.downsampling?.maxSamplingInterval
-    ? hasSection(meta, "subsamples")
-    : !readsSamples(needs);
-  const onlyTotals = needs.onlyTotals || (request.downsampling && hasSubstitute);
-  const loadRows = (): Promise<RowColumns> => (onlyTotals ? source.totals(signal) : source.rows(signal));
+  const loadRows = (): Promise<RowColumns> => readRowColumns(source, { request, needs }, signal);
   const series = ranges ? await visibleSeries(matching, ranges, meta, loadRows) : matching;
   if (series.length === 0) return undefined;
   const resolutionMs = request.blocks[block]!.kind.resolutionMs ?? 0;

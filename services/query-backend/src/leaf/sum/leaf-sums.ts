@@ -1,7 +1,6 @@
-import { DurationInferrer } from "@hearth/profile";
 import type { Usage } from "@hearth/proto/hearth/query/v1";
 import { throwIfAborted } from "@hearth/runtime";
-import { type DatasetMeta, DuplicateFilter, typedRows } from "@hearth/block";
+import { DuplicateFilter } from "@hearth/block";
 import { WORD } from "@hearth/columns";
 import type { Pages } from "../fetch/sample-pages.ts";
 import type { Accumulator } from "./accumulator.ts";
@@ -26,7 +25,6 @@ export class LeafSums {
   readonly #accumulators: readonly Accumulator[];
   readonly #plan: ReadPlan;
   readonly #duplicates: DuplicateFilter;
-  readonly #inferrersByService = new Map<string, DurationInferrer>();
 
   constructor(accumulators: readonly Accumulator[], sources: readonly DatasetSource[], plan: ReadPlan) {
     this.#accumulators = accumulators;
@@ -41,9 +39,7 @@ export class LeafSums {
   }
 
   /**
-   * Adds the dataset at `position` among the leaf's sources. If some rows state no duration, it is
-   * postponed until their durations can be inferred, and must be read and added again after all
-   * others.
+   * Adds the dataset at `position` among the leaf's sources.
    *
    * @throws the error of a page that cannot be read. The pages before it have then been added.
    */
@@ -53,20 +49,12 @@ export class LeafSums {
     read: SelectedRows,
     signal: AbortSignal,
   ): Promise<void> {
-    const { needs, results, stacks, postponed } = this.#plan;
+    const { needs, results, stacks } = this.#plan;
     const { index, rows, selected: withDuplicates } = read.selection;
     const selected =
-      rows && needs.rows && !source.isRollup && !postponed.has(source.meta)
+      rows && needs.rows && !source.isRollup
         ? this.#duplicates.newRows(position, index, rows, withDuplicates)
         : withDuplicates;
-    if (read.withoutDuration) {
-      const inferredMs = this.#inferrerOf(source.meta).add(
-        typedRows({ index, rows: rows! }),
-        read.withoutDuration,
-      );
-      postponed.set(source.meta, { selected, inferredMs });
-      return;
-    }
     const selection = { ...read.selection, selected };
     this.#count(source, selection, read);
     if (read.minutes) for (const accumulator of this.#accumulators) accumulator.add?.(read.minutes);
@@ -88,13 +76,6 @@ export class LeafSums {
     // must not be cached under the original key.
     if (result && lookup?.symbolizationKey === source.symbolizationKey)
       results!.keep(lookup, selection, result);
-  }
-
-  #inferrerOf({ tenant, service }: DatasetMeta): DurationInferrer {
-    const key = `${tenant}/${service}`;
-    return (
-      this.#inferrersByService.get(key) ?? this.#inferrersByService.set(key, new DurationInferrer()).get(key)!
-    );
   }
 
   #count(

@@ -15,6 +15,7 @@ import { scaledLimit } from "@hearth/runtime";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 
 import { SampleFilter, type SamplePredicate } from "../../leaf/select/sample-filter.ts";
+import type { Selection } from "../../leaf/selection.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 
@@ -38,6 +39,8 @@ export interface ObservedDataset {
   readonly isRollup?: boolean | undefined;
   /** The time that each row covers. Present if rows count by their share within the range. */
   readonly intervals?: Intervals | undefined;
+  /** See `Selection`. */
+  readonly senderOf?: Selection["senderOf"];
   /** The samples, which are required when observing spans or when `includes` is set. */
   readonly samples: SampleColumns | undefined;
   readonly includes: SamplePredicate;

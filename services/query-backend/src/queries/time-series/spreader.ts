@@ -5,13 +5,14 @@
  */
 import { grown } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
-import { ProfileCounter, profilesInRow, type RowColumns, SharedProfiles } from "@hearth/profile";
+import { ProfileCounter, profilesInRow, type RowColumns } from "@hearth/profile";
 import type { TimeSeriesQuery, Proration } from "@hearth/proto/hearth/query/v1";
 import { scaledLimit } from "@hearth/runtime";
 
 import { ProratedInterval } from "../../leaf/select/prorate.ts";
 import { type ObservedDataset, rowValue } from "./observations.ts";
 import type { Points } from "./points.ts";
+import { Presence } from "./presence.ts";
 
 /** With a tiny step, a few profiles could make any number of points. Each takes about 50 bytes. */
 const MAX_POINTS = scaledLimit(2 ** 23);
@@ -41,6 +42,12 @@ export class Spreader {
     this.#proration = proration;
     this.#points = points;
     this.#firstEndMs = points.steps.originMs + (proration.includesEnd ? 0 : 1);
+  }
+
+  /** See {@link Presence.complete}. */
+  completePresence(signal: AbortSignal): Promise<void> {
+    const steps = { firstEndMs: this.#firstEndMs, stepMs: this.#points.steps.stepMs };
+    return this.presence.complete({ ...steps, ...this.#proration }, signal);
   }
 
   /** Returns the rows whose timestamp lies in the range. Only those can be exemplars. */
@@ -124,71 +131,4 @@ function newProfiles(profiles: ProfileCounter, rows: RowColumns, row: number, gr
   return (
     profiles.profilesIn(set) - profiles.profilesIn(set, profiles.addedTo(set) - profilesInRow(rows, row))
   );
-}
-
-/** A pause of up to this share of a profile's interval is only jitter. */
-const JITTER_SHARE = 0.01;
-
-/** A period of time, not a span of a trace. */
-type Span = [startMs: number, endMs: number];
-
-/**
- * Finds the times in which each group of a gauge, such as the live heap, had a running instance.
- * Dividing the group's time-weighted sum by that time gives its mean, summed over instances. Series
- * that share a profile belong to one instance. A group's label may occur in only some profiles of
- * an instance. The group then still counts as present for as long as that instance is, so that the
- * groups add up to the total.
- */
-class Presence {
-  readonly #series = new Map<
-    bigint,
-    { readonly number: number; readonly group: number; readonly spans: Span[] }
-  >();
-  readonly #shared = new SharedProfiles();
-
-  add(
-    { index, rows, intervals }: ObservedDataset,
-    selected: Uint32Array,
-    groupOf: (series: number) => number,
-  ): void {
-    const profiles = new ProfileCounter();
-    this.#shared.forgetSets();
-    for (let i = 0; i < selected.length;) {
-      const own = rows.series[selected[i]!]!;
-      const fingerprint = index.fingerprints[own]!;
-      if (!this.#series.has(fingerprint))
-        this.#series.set(fingerprint, { number: this.#series.size, group: groupOf(own), spans: [] });
-      const { number, spans } = this.#series.get(fingerprint)!;
-      for (; i < selected.length && rows.series[selected[i]!] === own; i++) {
-        const { startMs, endMs } = intervals!.at(selected[i]!);
-        append(spans, startMs, endMs, JITTER_SHARE * (endMs - startMs));
-        this.#shared.link(number, profiles.add(rows, selected[i]!, 0));
-      }
-    }
-  }
-
-  /** Returns a function that gives the times of a group, as pairs of start and end. */
-  byGroup(): (group: number) => number[] {
-    const instancesOf = new Map<number, Set<Span[]>>();
-    for (const instance of Map.groupBy(this.#series.values(), ({ number }) =>
-      this.#shared.rootOf(number),
-    ).values()) {
-      const spans = union(instance.flatMap((series) => series.spans));
-      for (const { group } of instance)
-        instancesOf.set(group, (instancesOf.get(group) ?? new Set<Span[]>()).add(spans));
-    }
-    return (group) => union([...(instancesOf.get(group) ?? [])].flat()).flat();
-  }
-}
-
-function union(spans: Span[]): Span[] {
-  const joined: Span[] = [];
-  for (const [startMs, endMs] of spans.sort(([a], [b]) => a - b)) append(joined, startMs, endMs, 0);
-  return joined;
-}
-
-function append(spans: Span[], startMs: number, endMs: number, maxPauseMs: number): void {
-  const last = spans.at(-1);
-  if (last && startMs >= last[0] && startMs <= last[1] + maxPauseMs) last[1] = Math.max(last[1], endMs);
-  else spans.push([startMs, endMs]);
 }

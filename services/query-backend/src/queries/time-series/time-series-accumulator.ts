@@ -44,9 +44,17 @@ export function timeSeriesAccumulator(
     },
     ...((filter.dropsSamples || hasFunctions) && !readsSpans && { reducer }),
     add(selection) {
-      const { index, rows, samples, resolutionMs, intervals, selected } = selection;
+      const { index, rows, samples, resolutionMs, intervals, senderOf, selected } = selection;
       if (!rows || selected.length === 0) return 0;
-      const dataset = { index, rows, samples, resolutionMs, intervals, includes: filter.samples(selection) };
+      const dataset = {
+        index,
+        rows,
+        samples,
+        resolutionMs,
+        intervals,
+        senderOf,
+        includes: filter.samples(selection),
+      };
       sum.add(
         dataset,
         filter.rows(selection),
@@ -54,6 +62,7 @@ export function timeSeriesAccumulator(
       );
       return 0;
     },
+    readUnselected: (signal) => sum.completePresence(signal),
     matched: () => reducer.matched.report(),
     report: (limit) => ({ case: "timeSeries", value: encodeTimeSeries(sum.report(), limit) }),
   };
@@ -101,7 +110,7 @@ class RowReducer implements Reducer<RowSums[]> {
   }
 
   add(selection: Selection, pages: RowSums[]): number {
-    const { index, rows: stored, resolutionMs, intervals, subsamples } = selection;
+    const { index, rows: stored, resolutionMs, intervals, senderOf, subsamples } = selection;
     if (subsamples) this.matched.add(selection, pages);
     const low = new Float64Array(stored!.count);
     const dataset = {
@@ -109,6 +118,7 @@ class RowReducer implements Reducer<RowSums[]> {
       rows: { ...stored!, total: { low, high: undefined } },
       resolutionMs,
       intervals,
+      senderOf,
       samples: undefined,
       includes: undefined,
     };

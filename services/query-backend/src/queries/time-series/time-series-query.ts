@@ -35,6 +35,11 @@ export class TimeSeriesSum {
       this.#candidates = new Observations(query.spanExemplars ? "span" : "profile", query.groupBy);
   }
 
+  /** See `Presence.complete`. */
+  async completePresence(signal: AbortSignal): Promise<void> {
+    await this.#spreader?.completePresence(signal);
+  }
+
   /** @param functionSums - for each selected row in turn, the sum of each function. */
   add(dataset: ObservedDataset, selected: Uint32Array, functionSums?: Float64Array): void {
     const { index, rows } = dataset;

@@ -65,9 +65,6 @@ export async function fetchOutliersTask(
     // A step is identified by its last millisecond.
     range: { startMs: startMs + stepMs - 1, endMs: startMs + stepCount * stepMs - 1 },
     stepMs,
-    // If an instance uploads less than once per step, its series starts a little later, which
-    // causes no false outlier.
-    marginMs: stepMs,
     groupBy: GROUP_BY,
     callSite: [],
     exemplars: false,

@@ -24,8 +24,6 @@ export interface TimeSeriesQuery {
   readonly aggregation: Aggregation;
   /** Whether each profile's value is divided among the steps that its duration overlaps. */
   readonly spreads?: boolean;
-  /** See `QueryScope`. */
-  readonly marginMs?: number;
   /**
    * A stack prefix, given as function names starting from the root. Only stacks that begin with
    * this prefix are counted. An empty list matches all stacks.
@@ -67,7 +65,6 @@ export async function fetchTimeSeries(
       tenants: call.tenants,
       range: { startMs: range.startMs - stepMs, endMs: range.endMs },
       proration,
-      marginMs: query.marginMs,
       keepsRows: aggregation === "perInstance" || aggregation === "allInstances",
       matchers: includeStrippedProfiles ? matchers : [...matchers, HAS_STACK_TRACES],
       allowedDownsampling: allowedDownsamplingOf(query),

@@ -121,6 +121,10 @@ describe("AnalysisService", () => {
     [{ maxFunctions: 101 }, "max_functions must be at most 100"],
     [{ stepMs: -1n }, "step_ms must be between"],
     [{ stepMs: 1n }, "the step is too small"],
+    [
+      { stepMs: 4n, functionNames: Array.from({ length: 20 }, (_, i) => `f${i}`) },
+      "the response is too large",
+    ],
   ])("rejects history request %#", async (fields, message) => {
     const request = { profileTypeId, ...hoursAgo(1, 0), ...fields };
     await expect(setUp().client.getFunctionHistory(request)).rejects.toThrow(message);

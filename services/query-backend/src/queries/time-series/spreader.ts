@@ -4,18 +4,16 @@
  * profile among the steps of the time that it stands for. See `docs/concepts/charts.md`.
  */
 import { grown } from "@hearth/columns";
-import { InvalidArgumentError } from "@hearth/errors";
 import { ProfileCounter, profilesInRow, type RowColumns } from "@hearth/profile";
 import type { TimeSeriesQuery, Proration } from "@hearth/proto/hearth/query/v1";
-import { scaledLimit } from "@hearth/runtime";
 
 import { ProratedInterval } from "../../leaf/select/prorate.ts";
 import { type ObservedDataset, rowValue } from "./observations.ts";
-import type { Points } from "./points.ts";
+import { checkPointCount, type Points } from "./points.ts";
 import { Presence } from "./presence.ts";
 
-/** With a tiny step, a few profiles could make any number of points. Each takes about 50 bytes. */
-const MAX_POINTS = scaledLimit(2 ** 23);
+/** Up to this many steps of a row are visited one by one, which is faster than finding wide points. */
+const MAX_VISITED_STEPS = 32;
 
 /**
  * Divides each row among the points whose time buckets overlap the time that the row stands for. A
@@ -71,6 +69,7 @@ export class Spreader {
     const { isGauge } = intervals!.at(selected[0]!);
     if (isGauge && sumsOnly) this.presence.add(dataset, selected, groupOf);
     const profiles = isGauge && !sumsOnly && new ProfileCounter();
+    const { stepMs } = points.steps;
     let [series, group] = [-1, 0];
     for (let position = 0; position < selected.length; position++) {
       const row = selected[position]!;
@@ -83,7 +82,7 @@ export class Spreader {
         isGauge ? intervals!.effectiveDurationMs : 1,
         intervals!.endMs - intervals!.startMs,
       ];
-      for (let fromMs = startMs; fromMs < endMs; fromMs = latest.endMs) {
+      for (let fromMs = startMs; fromMs < endMs;) {
         if (group !== latest.group || fromMs < latest.startMs || fromMs > latest.endMs)
           this.#moveTo(group, fromMs);
         else if (fromMs === latest.endMs) this.#moveOn();
@@ -91,6 +90,19 @@ export class Spreader {
         points.sums[latest.point]! += factor * value;
         points.counts[latest.point]! += factor * count;
         if (functionSums) points.addFunctions(latest.point, functionSums, position, factor);
+        fromMs = latest.endMs;
+        if (endMs - fromMs <= MAX_VISITED_STEPS * stepMs) continue;
+        // The whole steps that follow all get the same share.
+        const share = (wholeWeight * stepMs) / lengthMs;
+        for (let bucket = points.bucketOf(latest.point) + 1; endMs - fromMs >= stepMs;) {
+          const point = points.widestAt(group, bucket, Math.floor((endMs - fromMs) / stepMs));
+          points.sums[point]! += share * value;
+          points.counts[point]! += share * count;
+          if (functionSums) points.addFunctions(point, functionSums, position, share);
+          bucket += points.widthOf(point);
+          fromMs += points.widthOf(point) * stepMs;
+        }
+        checkPointCount(points.count);
       }
     }
   }
@@ -116,12 +128,8 @@ export class Spreader {
     // With an origin near 2^53, rounding could otherwise keep the caller's loop from advancing.
     latest.endMs = Math.max(timeMs + 1, this.#firstEndMs + this.#points.bucketOf(latest.point) * stepMs);
     latest.startMs = latest.endMs - stepMs;
-    if (latest.point === this.#nextPoints.length)
-      this.#nextPoints = grown(this.#nextPoints, latest.point + 1);
-    if (latest.point < MAX_POINTS) return;
-    throw new InvalidArgumentError(
-      `the time series have too many points: limit=${MAX_POINTS}; use a larger step, or group by fewer labels`,
-    );
+    if (latest.point >= this.#nextPoints.length) this.#nextPoints = grown(this.#nextPoints, latest.point + 1);
+    checkPointCount(this.#points.count);
   }
 }
 

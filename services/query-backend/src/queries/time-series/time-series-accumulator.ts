@@ -64,7 +64,7 @@ export function timeSeriesAccumulator(
     },
     readUnselected: (signal) => sum.completePresence(signal),
     matched: () => reducer.matched.report(),
-    report: (limit) => ({ case: "timeSeries", value: encodeTimeSeries(sum.report(), limit) }),
+    report: (limit) => ({ case: "timeSeries", value: encodeTimeSeries(sum.report(limit), limit) }),
   };
 }
 

@@ -1,6 +1,7 @@
 import { LabelSetTable, largestSeries } from "@hearth/labels/sets";
 import { ProfileCounter } from "@hearth/profile";
 import type { TimeSeriesQuery, Proration } from "@hearth/proto/hearth/query/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 import { PairInterner } from "@hearth/symbols";
 import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
 import { Points, type StreamedSeries } from "./points.ts";
@@ -70,7 +71,8 @@ export class TimeSeriesSum {
     }
   }
 
-  *report(): Generator<StreamedSeries> {
+  /** @throws {InvalidArgumentError} if the series have too many points, or exceed `limit`. */
+  *report(limit: ResponseLimit): Generator<StreamedSeries> {
     const all = this.#points;
     const presentMsOf = this.#spreader?.presence.byGroup();
     const exemplars = this.#chooseExemplars();
@@ -78,21 +80,17 @@ export class TimeSeriesSum {
       all.counts[point]! += this.#profiles.profilesIn(set);
     if (this.#spreader) for (let point = 0; point < all.count; point++) this.#groups.add(all.groupOf(point));
     const pointsOf = all.byGroup(this.#labelSets.count);
-    const bucketOf = (point: number): number => all.bucketOf(point);
-    for (const group of this.#reportedGroups()) {
-      const points = pointsOf(group).sort((a, b) => bucketOf(a) - bucketOf(b));
+    const groups = this.#reportedGroups();
+    if (all.hasWidePoints) all.checkSize(groups, pointsOf, limit);
+    for (const group of groups) {
+      const points = pointsOf(group);
       const chosen = points
         .filter((point) => exemplars.has(point))
-        .map((point) => [exemplars.get(point)!, bucketOf(point)] as const);
+        .map((point) => [exemplars.get(point)!, all.bucketOf(point)] as const);
       yield {
         labels: this.#labelSets.labelsOf(group),
-        buckets: points.map(bucketOf),
-        sums: points.map((point) => all.sums[point]!),
-        counts: points.map((point) => Math.round(all.counts[point]!)),
+        ...all.runsOf(points),
         ...(presentMsOf && { presentMs: presentMsOf(group) }),
-        ...(all.functionCount > 0 && {
-          functionSums: points.flatMap((point) => [...all.functionSumsOf(point)]),
-        }),
         exemplars: this.#candidates?.exemplars(chosen) ?? [],
       };
     }
@@ -103,7 +101,7 @@ export class TimeSeriesSum {
     if (maxSeries === 0 || this.#groups.size <= maxSeries) return this.#groups;
     const totals = new Float64Array(this.#labelSets.count);
     for (let point = 0; point < this.#points.count; point++)
-      totals[this.#points.groupOf(point)]! += this.#points.sums[point]!;
+      totals[this.#points.groupOf(point)]! += this.#points.sums[point]! * this.#points.widthOf(point);
     return largestSeries(
       Uint32Array.from(this.#groups),
       { totals, labelsOf: (group) => this.#labelSets.labelsOf(group) },

@@ -68,7 +68,8 @@ export function mergeTimeSeries(
   const numbers = reported.numbers();
   const totals = new Float64Array((numbers.at(-1) ?? 0) + 1);
   const pointCounts = new Uint32Array(totals.length);
-  let isClamped = false;
+  const keepsAll = options.limit === 0 || numbers.length <= options.limit;
+  let [isClamped, allCount] = [false, 0];
   for (const series of numbers) {
     const points = reported.pointsOf(series);
     const { values } = mergePoints(points, options);
@@ -80,6 +81,7 @@ export function mergeTimeSeries(
       0,
     );
     pointCounts[series] = values.length;
+    if (keepsAll) limit.check((allCount += values.length) * POINT_BYTES);
   }
   const kept = largestSeries(
     numbers,

@@ -2,6 +2,7 @@ import type { HistoryTimes } from "@hearth/analysis";
 import { gaugeUnitOf, stepFor } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { GetFunctionHistoryRequest } from "@hearth/proto/hearth/v1";
+import { ResponseLimit } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
@@ -64,6 +65,9 @@ export async function fetchHistoryTask(
     names.length > 0
       ? { names }
       : await fetchLargest(frontend, selection, maxFunctions || DEFAULT_TOP_FUNCTIONS, call);
+  // Every function has a point in every step, however few profiles there are.
+  const pointCount = times.grid.stepCount * (followed.names.length + 1);
+  new ResponseLimit(frontend.settings.maxResponseBytes).check(pointCount * Float64Array.BYTES_PER_ELEMENT);
   const sums = await fetchFunctionSums(frontend, selection, { ...followed, times }, call);
   return { type: "history", profileTypeId, times, names: followed.names, ...sums };
 }

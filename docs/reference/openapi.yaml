@@ -89,7 +89,8 @@ tags:
       Times are Unix milliseconds. A range includes its start and excludes its end. A change is a
       fraction, so 0.46 means 46% more. A level is the value per second. For gauges, such as the
       live heap, the level is the mean value per instance. A profile counts by the part of its
-      interval that lies in the range, except in lookups by ID. See docs/concepts/charts.md.
+      interval that lies in the range. A span or trace counts whole in any range that its profile
+      overlaps, and its level is its total. See docs/concepts/charts.md.
   - name: hearth.v1.BinariesService
     description: Tells which native binaries appear in profiles without function names. Query frontends
       serve this API to clients. See docs/guides/debug-files.md.
@@ -5360,6 +5361,9 @@ components:
           description: Absent if the result is exact.
         difference:
           $ref: "#/components/schemas/hearth.v1.Difference"
+        levelsAreTotals:
+          type: boolean
+          description: True if a side is a span or trace. The levels of both sides are then not divided by time.
     hearth.v1.ComparedCallPair:
       type: object
       properties:
@@ -5809,6 +5813,10 @@ components:
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
           description: Absent if the result is exact.
+        levelsAreTotals:
+          type: boolean
+          description: True for a span or trace, whose points are not divided by time. What a profile has of
+            it counts in the first step that the profile overlaps.
     hearth.v1.GetGroupTotalsRequest:
       type: object
       properties:
@@ -5900,6 +5908,9 @@ components:
           format: double
           description: The start of the range, or the tenant's first profile if that is later. Levels leave
             out the time before it, and so should the first step of a chart.
+        levelsAreTotals:
+          type: boolean
+          description: True for a span or trace, whose levels are not divided by time.
     hearth.v1.GetLimitsRequest:
       type: object
       properties: {}

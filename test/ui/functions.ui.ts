@@ -189,6 +189,15 @@ browserTest("a trace ID in the search finds its service and its samples", async 
   await saveScreenshot(page, "span");
 });
 
+browserTest("a span's cost is stated in seconds, also in the chart", async (ui) => {
+  const page = await ui.open(`service?service=cart&span_id=${EXAMPLE_SPAN.spanId}`);
+  await page.getByText("in this span").waitFor();
+  await settle(page);
+  await saveScreenshot(page, "span-chart");
+  expect(await page.locator(".chart-gridline").last().innerText()).toMatch(/\d\sm?s$/u);
+  expect(await page.innerHTML(".chart-pane")).not.toContain("cores");
+});
+
 browserTest("a span is found from the filter of another service, and outside the time range", async (ui) => {
   const page = await ui.open(`${CHECKOUT}&from=now-3h&to=now-2h`);
   await choose(page, "Filter");

@@ -12,6 +12,13 @@ const UNITS_PER_SECOND = new Map([
   ["seconds", 1],
 ]);
 
+/** Says what levels measure. */
+export interface LevelUnit {
+  readonly profileTypeId: string;
+  /** Whether levels are not divided by time, as for a span or trace. */
+  readonly levelsAreTotals?: boolean | undefined;
+}
+
 /** Names what a profile type measures, such as "CPU" or "memory". */
 export function resourceOf(profileTypeId: string): string {
   const [, sampleType = "", unit = ""] = profileTypeId.split(":");
@@ -24,19 +31,20 @@ export function resourceOf(profileTypeId: string): string {
 }
 
 /**
- * Writes a usage level with its unit, such as "1.25 cores", "146 MB" or "2 MB/s".
+ * Writes a usage level with its unit, such as "1.25 cores", "146 MB", "2 MB/s" or "1.5 s".
  *
  * @param level - in the unit of the samples: per second, or per instance for a gauge. Not negative.
  */
-export function levelText(level: number, profileTypeId: string, digits = 3): string {
+export function levelText(level: number, { profileTypeId, levelsAreTotals }: LevelUnit, digits = 3): string {
   const unit = profileTypeId.split(":")[2] ?? "";
   const number = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: digits });
   const perSecond = UNITS_PER_SECOND.get(unit);
+  if (perSecond && levelsAreTotals) return `${number(level / perSecond)} s`;
   if (perSecond) {
     const count = number(Number((level / perSecond).toFixed(level < perSecond / 100 ? 6 : 3)));
     return `${count} ${resourceOf(profileTypeId) === "CPU" ? "core" : "thread"}${count === "1" ? "" : "s"}`;
   }
-  const rate = isGauge(profileTypeId) ? "" : "/s";
+  const rate = isGauge(profileTypeId) || levelsAreTotals ? "" : "/s";
   if (unit !== "bytes") return number(level) + rate;
   const rounded = Number(level.toPrecision(digits));
   const power = BYTE_UNITS.findLastIndex((_, i) => i === 0 || rounded >= 1000 ** i);
@@ -44,15 +52,15 @@ export function levelText(level: number, profileTypeId: string, digits = 3): str
 }
 
 /** Writes a difference of two levels, such as "+0.8 cores". */
-export function changeText(change: number, profileTypeId: string): string {
-  return (change < 0 ? "-" : "+") + levelText(Math.abs(change), profileTypeId);
+export function changeText(change: number, unit: LevelUnit): string {
+  return (change < 0 ? "-" : "+") + levelText(Math.abs(change), unit);
 }
 
 /** Begins a sentence about a part of a difference, as in "96% of it". */
-export function partText(part: number, whole: number, profileTypeId: string): string {
+export function partText(part: number, whole: number, unit: LevelUnit): string {
   const share = part / whole;
   // If the rest has moved the opposite way, a share would be far over 100%.
-  if (!(share > 0 && share < 1.1)) return `A change of ${changeText(part, profileTypeId)}`;
+  if (!(share > 0 && share < 1.1)) return `A change of ${changeText(part, unit)}`;
   return `${share < 0.995 ? percent(share) : "All"} of it`;
 }
 

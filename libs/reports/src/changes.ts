@@ -141,7 +141,7 @@ export async function explainService(server: Server, selection: Selection): Prom
     ({ profileTypeId, startMs, endMs }) =>
       profileTypeId === source.type.id && startMs < range.toMs && endMs > range.fromMs,
   );
-  if (incident) {
+  if (incident && !source.levelsAreTotals) {
     const window = {
       fromMs: Math.max(range.fromMs, incident.startMs),
       toMs: Math.min(range.toMs, incident.endMs),

@@ -27,7 +27,7 @@ import { changedCalls } from "./text/comparison.ts";
 import { sidesOfRelease } from "./text/events.ts";
 import { splitSelector } from "./text/filters.ts";
 import { formatEstimate, formatSigned } from "./text/numbers.ts";
-import { typeNoun, typeParam, type ProfileType } from "./text/profile-types.ts";
+import { typeNoun, typeOfLevels, typeParam, type ProfileType } from "./text/profile-types.ts";
 import { splitStatement, statementOf, toneOf } from "./text/verdicts.ts";
 import { withPositions } from "./top.ts";
 
@@ -69,7 +69,7 @@ export async function reportServerComparison(
       paragraph(text`A: ${a.describe()}`),
       paragraph(text`B: ${b.describe()}`),
       { ...paragraph(sentence(detail)), headline: sentence(headline) },
-      ...differenceBlocks(difference, a.type, limit),
+      ...differenceBlocks(difference, typeOfLevels(a.type, comparison), limit),
       ...evaluationBlocks(comparison, finding, a.type),
     ],
     link: compareLink({ a, b }),

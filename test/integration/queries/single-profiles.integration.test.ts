@@ -14,6 +14,8 @@ const START_MS = 1_772_445_600_000;
 const RANGE = { start: BigInt(START_MS), end: BigInt(START_MS + 60_000) };
 const TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
 const SPANS = { checkout: "00f067aa0ba902b7", legacy: "1111111111111111", job: "abcdefabcdefabcd" };
+/** These take 2 s and 0.5 s of CPU time, in the profiles that begin at the seconds 15 and 30. */
+const EXPORTS = { slow: "3".repeat(16), fast: "4".repeat(16), slowTrace: "3".repeat(32) };
 
 const python = (file: string, name: string) => ({ name, file, line: 7 });
 const ORDERS = [python("/app/orders.py", "load"), python("/app/main.py", "serve")];
@@ -43,6 +45,19 @@ beforeAll(async () => {
       { stack: USERS, values: [9], labels: { span_id: "2".repeat(16), trace_id: TRACE } },
     ]),
     push(`batch{span_id=${SPANS.job}}`, 30, [{ stack: USERS, values: [3] }]),
+    push("export{}", 0, [{ stack: USERS, values: [3e9] }]),
+    push("export{}", 15, [
+      { stack: USERS, values: [3e9] },
+      {
+        stack: ORDERS,
+        values: [2e9],
+        labels: { span_id: EXPORTS.slow, trace_id: EXPORTS.slowTrace, span_name: "csv" },
+      },
+    ]),
+    push("export{}", 30, [
+      { stack: USERS, values: [3e9] },
+      { stack: ORDERS, values: [5e8], labels: { span_id: EXPORTS.fast, span_name: "csv" } },
+    ]),
   ]);
 }, 120_000);
 
@@ -114,6 +129,82 @@ describe("an ID in a label selector", () => {
   it("is an ordinary label in Pyroscope's API", async () => {
     const request = { ...RANGE, profileTypeID: CPU, labelSelector: `{span_id="${SPANS.checkout}"}` };
     expect((await querier.selectMergeStacktraces(request)).flamegraph?.total).toBe(0n);
+  });
+});
+
+describe("a span or trace", () => {
+  const slow = `{span_id="${EXPORTS.slow}"}`;
+  const during = (from: number, to: number) => ({
+    start: BigInt(START_MS + from * 1000),
+    end: BigInt(START_MS + to * 1000),
+  });
+
+  describe.each([slow, `{trace_id="${EXPORTS.slowTrace}"}`])("%s", (labelSelector) => {
+    it.each([
+      { from: -60, to: 120, want: 2e9 },
+      { from: 21, to: 24, want: 2e9 },
+      { from: 0, to: 16, want: 2e9 },
+      { from: 29, to: 60, want: 2e9 },
+      { from: 0, to: 15, want: 0 },
+      { from: 30, to: 60, want: 0 },
+    ])("costs $want in every view from second $from to $to", async ({ from, to, want }) => {
+      const side = { labelSelector, ...during(from, to) };
+      const request = { ...side, profileTypeId: CPU };
+      const { profileTypes, labels } = await client.getLabelTotals(request);
+      const history = await client.getFunctionHistory({ ...request, functionNames: ["serve"], stepMs: 100n });
+      const { versions } = await client.getLineCosts({ ...request, functionName: "serve" });
+      const compared = await client.compareProfiles({
+        profileTypeId: CPU,
+        a: side,
+        b: { ...RANGE, labelSelector },
+      });
+      const views = {
+        graph: (await client.analyzeProfile(request)).total,
+        total: profileTypes[0]?.total ?? 0,
+        level: profileTypes[0]?.level ?? 0,
+        label: labels.find(({ name }) => name === "span_name")?.values[0]?.level ?? 0,
+        history: history.functions[0]!.total,
+        point: Math.max(0, ...history.totalPoints),
+        lines: versions[0]?.functionTotal ?? 0,
+        list: (await client.listProfiles(request)).profiles[0]?.value ?? 0,
+        comparedTotal: compared.a!.total,
+        comparedLevel: compared.a!.level,
+      };
+      expect(Object.entries(views).filter(([, value]) => value !== want)).toEqual([]);
+    });
+  });
+
+  it("counts in only one window of a recording rule", async () => {
+    const request = { profileTypeId: CPU, labelSelectors: [slow] };
+    const windows = await Promise.all(
+      [during(0, 20), during(20, 40)].map((range) => client.getGroupTotals({ ...request, ...range })),
+    );
+    expect(windows.map(({ groups }) => groups[0]?.total ?? 0)).toEqual([2e9, 0]);
+  });
+
+  it("has no peak", async () => {
+    await expect(client.explainPeak({ ...RANGE, profileTypeId: CPU, labelSelector: slow })).rejects.toThrow(
+      "a span or trace has no peak",
+    );
+  });
+
+  it.each([
+    { name: "top_functions", input: { selector: slow }, want: "2.00 s" },
+    { name: "function_detail", input: { selector: slow, function: "serve" }, want: "Total 2.00 s" },
+    { name: "break_down", input: { selector: slow, label: "span_name" }, want: "2.00 s" },
+    { name: "compare", input: { a: `{span_id="${EXPORTS.fast}"}`, b: slow }, want: "from 0.5 s to 2 s" },
+    { name: "compare", input: { a: '{span_name=""}', b: slow }, want: "from 3 s to 2 s" },
+  ])("is stated in seconds by the tool $name: $want", async ({ name, input, want }) => {
+    const [from, to] = [21, 36].map((second) => new Date(START_MS + second * 1000).toISOString());
+    const params = { name, arguments: { service: "export", from, to, ...input } };
+    const response = await fetch(`${server.url}/mcp`, {
+      method: "POST",
+      headers: { "content-type": "application/json", accept: "application/json, text/event-stream" },
+      body: JSON.stringify({ jsonrpc: "2.0", id: 1, method: "tools/call", params }),
+    });
+    const text = await response.text();
+    expect(text).toContain(want);
+    expect(text).not.toMatch(/\bcores?\b|per second/u);
   });
 });
 

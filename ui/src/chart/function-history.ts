@@ -20,6 +20,8 @@ const ANY_NAME = "main";
 
 export interface SplitChart extends ChartData {
   readonly splitBy: string;
+  /** True for a span or trace, whose levels are the totals of their steps. */
+  readonly levelsAreTotals?: boolean;
 }
 
 export type History = Json<GetFunctionHistoryResponse>;
@@ -45,16 +47,16 @@ export async function fetchNarrowedChart(
   const fetchLevels = async (
     selector: string,
     unfiltered: readonly number[],
-  ): Promise<Pick<Series, "levels" | "errors">> => {
+  ): Promise<Pick<Series, "levels" | "errors"> & Pick<History, "levelsAreTotals">> => {
     const history = await fetchHistory(
       allStacks,
       { ...selection, selector },
       [functionName || ANY_NAME],
       signal,
     );
-    const { estimate, functions: [named] = [] } = history;
+    const { estimate, levelsAreTotals = false, functions: [named] = [] } = history;
     const levels = levelsOn(grid, history, functionName ? named?.points : history.totalPoints);
-    if (!estimate) return { levels };
+    if (!estimate) return { levels, levelsAreTotals };
     if (functionName) return { levels, errors: levelsOn(grid, history, named?.errors) };
     // The server sends margins of error only for functions. For totals, we derive them from the
     // sampling interval (the most that one sample stands for), converted to the chart's unit.
@@ -82,7 +84,10 @@ export async function fetchNarrowedChart(
     asLines,
     overall: withGapsOf(allStacks, overall.levels),
     splitBy,
-    allStacks: allStacks.overall,
+    // A total is no share of a rate.
+    ...(overall.levelsAreTotals && !type.isGauge
+      ? { levelsAreTotals: true }
+      : { allStacks: allStacks.overall }),
   };
 }
 
@@ -101,7 +106,9 @@ export async function fetchTopChart(
     overall: withGapsOf(allStacks, levelsOn(grid, history, history.totalPoints)),
     splitBy: "",
     addsUp: true,
-    ...(selection.filter && { allStacks: allStacks.overall }),
+    ...(history.levelsAreTotals
+      ? { levelsAreTotals: true }
+      : selection.filter && { allStacks: allStacks.overall }),
   };
 }
 

@@ -3,7 +3,7 @@ import { evaluationOf } from "@hearth/findings/verdicts";
 import { scalingOf } from "@hearth/reports/text/comparison";
 import { formatFilters } from "@hearth/reports/text/filters";
 import { formatShare } from "@hearth/reports/text/numbers";
-import { profileType } from "@hearth/reports/text/profile-types";
+import { profileType, typeOfLevels } from "@hearth/reports/text/profile-types";
 import { formatRange, formatTime } from "@hearth/reports/text/times";
 import type { ComponentChildren, VNode } from "preact";
 import { useRef } from "preact/hooks";
@@ -70,7 +70,7 @@ function Result({
   readonly note: ComponentChildren;
 }): VNode {
   const { result } = analysis;
-  const type = profileType(sides.a.selection.typeId);
+  const type = typeOfLevels(profileType(sides.a.selection.typeId), result);
   const search = useSearch(analysis);
   const { get } = useAddress();
   const norm = get("norm");

@@ -8,7 +8,13 @@ import {
   type Filter,
 } from "@hearth/reports/text/filters";
 import { languageOf } from "@hearth/reports/text/names";
-import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "@hearth/reports/text/profile-types";
+import {
+  CPU_TYPE_ID,
+  profileType,
+  sortTypeIds,
+  typeOfLevels,
+  type ProfileType,
+} from "@hearth/reports/text/profile-types";
 import { parseWindow, type TimeRange } from "@hearth/reports/text/time-range";
 import { useRef } from "preact/hooks";
 
@@ -142,7 +148,7 @@ function useTotals(wanted: Selection | undefined): Query<Totals> {
     return {
       ...report,
       selection,
-      type: profileType(typeId),
+      type: typeOfLevels(profileType(typeId), report),
       typeIds: sortTypeIds(report.profileTypes.map(({ profileTypeId }) => profileTypeId)),
       language: languageOf((name) => report.labels.find((label) => label.name === name)?.values[0]?.value),
       usage: report.profileTypes.find(({ profileTypeId }) => profileTypeId === typeId),
@@ -182,13 +188,12 @@ function useHistory(base: Query<ServiceChart>, selection: Selection): Query<Serv
   const whole = base.isLoading ? undefined : base.data;
   const query = useQuery(
     isWanted && whole ? ["history", selection, functionName, showsTop, whole.grid, whole.splitBy] : undefined,
-    async (signal): Promise<ServiceChart> => ({
-      ...(await (showsTop
+    async (signal): Promise<ServiceChart> => {
+      const chart = await (showsTop
         ? fetchTopChart(whole!, selection, signal)
-        : fetchNarrowedChart(whole!, { selection, functionName }, signal))),
-      type: whole!.type,
-      functionName,
-    }),
+        : fetchNarrowedChart(whole!, { selection, functionName }, signal));
+      return { ...chart, type: typeOfLevels(whole!.type, chart), functionName };
+    },
   );
   // Keep the last chart on screen until the next one has loaded.
   const visible = useRef(base.data);

@@ -27,6 +27,8 @@ export interface HistoryTimes {
   readonly endMs: number;
   /** A gauge's snapshot that covers this much time has the weight 1. See `gaugeUnitOf`. */
   readonly gaugeUnitMs: number;
+  /** Whether sums are not divided by time, as for a span or trace. */
+  readonly levelsAreTotals?: boolean;
 }
 
 /**
@@ -46,6 +48,7 @@ export interface HistoryReport {
   readonly startMs: number;
   readonly stepMs: number;
   readonly isGauge: boolean;
+  readonly levelsAreTotals?: boolean;
   readonly functions: readonly FunctionHistory[];
   readonly totalPoints: readonly number[];
 }
@@ -70,14 +73,17 @@ export function reportHistory(
     levels(sums.map((sum, step) => errorOf(sum, samplingIntervals[step]!))).map((error) =>
       Math.max(0, error),
     );
+  const divisorOf = (step: number): number => {
+    if (isGauge) return steps.instanceMs[step]! || 1;
+    return times.levelsAreTotals ? 1 : secondsOf(times, step);
+  };
   const levels = (sums: Float64Array): number[] =>
-    Array.from(steps.hasProfiles, (has, step) =>
-      has ? sums[step]! / (isGauge ? steps.instanceMs[step]! || 1 : secondsOf(times, step)) : NO_PROFILES,
-    );
+    Array.from(steps.hasProfiles, (has, step) => (has ? sums[step]! / divisorOf(step) : NO_PROFILES));
   return {
     startMs,
     stepMs,
     isGauge,
+    ...(times.levelsAreTotals && { levelsAreTotals: true }),
     functions: steps.functions.map(({ name, sums }) => ({
       name,
       total: Math.round(sums.reduce((total, sum) => total + sum, 0) / unit),

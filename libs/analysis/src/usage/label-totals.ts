@@ -20,6 +20,7 @@ export interface LabelTotalsReport {
   readonly labels: readonly LabelTotals[];
   readonly omitsEbpf?: boolean;
   readonly ratesFromMs?: number;
+  readonly levelsAreTotals?: boolean;
 }
 
 export interface ProfileTypeUsage extends Coverage {

@@ -24,6 +24,7 @@ import {
 } from "@hearth/analysis";
 import type { Estimate } from "@hearth/analysis/estimate";
 
+import type { LevelUnit } from "../amounts.ts";
 import { blindSpotOf } from "../blind-spot.ts";
 import { alignTotals, describeCode, describeLevels, type Difference, differenceOf } from "./difference.ts";
 import { MIN_CHANGE } from "../thresholds.ts";
@@ -84,6 +85,8 @@ export interface Comparison extends Graphs, ComparedLists, OverallChange {
   readonly ownCode: OwnCode;
   /** The server adds this unless its result is exact. */
   readonly estimate?: Estimate;
+  /** The server sets this if a side is a span or trace. */
+  readonly levelsAreTotals?: boolean;
 }
 
 interface OverallChange {
@@ -114,7 +117,7 @@ interface WholeProfiles extends Graphs {
   readonly ownCode: OwnCode;
 }
 
-interface ComparisonOptions extends AnalysisOptions, Pick<FindingOptions, "profileTypeId" | "version"> {
+interface ComparisonOptions extends AnalysisOptions, LevelUnit, Pick<FindingOptions, "version"> {
   /** If both sides run the same code, the finding only states what differs, and blames nothing. */
   readonly isSameCode?: boolean;
 }
@@ -200,7 +203,9 @@ export function compareStatistics(
   const share = hasBothSides ? a.total / b.total : 1;
   const ratioOf = (levels: Sides<number>): number => (levels.a > 0 && levels.b > 0 ? levels.b / levels.a : 1);
   // The verdict is about the code, so time in which a side didn't run must not count for it.
-  const profiled = mapSides({ a, b }, (side) => (isGauge ? side.level : levelOf(side.total, side, false)));
+  const profiled = mapSides({ a, b }, (side) =>
+    isGauge || options.levelsAreTotals ? side.level : levelOf(side.total, side, false),
+  );
   const [displayedRatio, profiledRatio] = [ratioOf({ a: a.level, b: b.level }), ratioOf(profiled)];
   const totalChange = profiledRatio - 1;
   const hasAggregates = hasBothSides && [aggregates.a, aggregates.b].every((side) => totalOf(side) > 0);
@@ -212,12 +217,10 @@ export function compareStatistics(
     findingOf(
       measurement,
       { ...aggregates, tree, isGauge },
-      { ...options, totalChange, level: profiled.a, builds },
+      { ...options, totalChange, ...(!options.levelsAreTotals && { level: profiled.a }), builds },
     );
   const loadRatio = 1 + (finding?.loadChange ?? 0);
-  const facts = [describeLevels, describeCode]
-    .map((tell) => tell(difference, options.profileTypeId))
-    .join(" ");
+  const facts = [describeLevels, describeCode].map((tell) => tell(difference, options)).join(" ");
   const finalFinding = options.isSameCode
     ? withoutEvaluation(difference, options.profileTypeId)
     : (finding ?? NO_WHOLE_PROFILE);

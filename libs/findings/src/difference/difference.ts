@@ -10,7 +10,7 @@ import { isGauge, knownType } from "@hearth/labels/known-types";
 
 import { mapSides, type Sides } from "../regressions/row-table.ts";
 import { inBackticks } from "../verdicts.ts";
-import { changeText, levelText, partText, resourceOf } from "../amounts.ts";
+import { changeText, levelText, type LevelUnit, partText, resourceOf } from "../amounts.ts";
 import { type ComparedTree, findHotspot, type Hotspot } from "./hotspot.ts";
 
 /** The JSON form of `hearth.v1.Difference`, which documents the fields. All values are levels. */
@@ -77,13 +77,14 @@ export function alignTotals(
 }
 
 /** Returns a sentence such as "CPU rose from 0.2 cores to 1 core (+0.8 cores)." */
-export function describeLevels(levels: Sides<number>, profileTypeId: string): string {
+export function describeLevels(levels: Sides<number>, unit: LevelUnit): string {
+  const { profileTypeId } = unit;
   const resource = knownType(profileTypeId)?.title ?? resourceOf(profileTypeId);
   const subject = `${resource[0]!.toUpperCase()}${resource.slice(1)}${isGauge(profileTypeId) ? " per instance" : ""}`;
-  const { a, b } = mapSides(levels, (level) => levelText(level, profileTypeId));
+  const { a, b } = mapSides(levels, (level) => levelText(level, unit));
   if (a === b) return `${subject} stayed at ${a}.`;
   const change = levels.b - levels.a;
-  return `${subject} ${change > 0 ? "rose" : "fell"} from ${a} to ${b} (${changeText(change, profileTypeId)}).`;
+  return `${subject} ${change > 0 ? "rose" : "fell"} from ${a} to ${b} (${changeText(change, unit)}).`;
 }
 
 /**
@@ -91,11 +92,7 @@ export function describeLevels(levels: Sides<number>, profileTypeId: string): st
  *
  * @param whole - the change that shares refer to, if the difference is only a part of it.
  */
-export function describeCode(
-  { a, b, calls, hotspot }: Difference,
-  profileTypeId: string,
-  whole = b - a,
-): string {
+export function describeCode({ a, b, calls, hotspot }: Difference, unit: LevelUnit, whole = b - a): string {
   if (calls.length === 0) return "No function measurably differs.";
   if (!hotspot && sizeOf({ a, b }) >= MIN_EVEN_CHANGE * Math.max(a, b) && isEven(calls, { a, b }))
     return "The difference is spread evenly across the code.";
@@ -103,19 +100,19 @@ export function describeCode(
   const changes = [...byFunction].sort(([, x], [, y]) => Math.abs(y) - Math.abs(x));
   const least = NAMED.minShare * Math.max(Math.abs(changes[0]![1]), hotspot ? sizeOf(hotspot) : 0);
   const named = changes.slice(0, NAMED.count).filter(([, change]) => Math.abs(change) >= least);
-  const list = named.map(([name, change]) => `${inBackticks(name)} (${changeText(change, profileTypeId)})`);
+  const list = named.map(([name, change]) => `${inBackticks(name)} (${changeText(change, unit)})`);
   const largest = `The largest ${list.length > 1 ? "changes are" : "change is"} in ${new Intl.ListFormat("en-GB").format(list)}.`;
   if (!hotspot) return largest;
-  const first = describeHotspot(hotspot, whole, profileTypeId);
+  const first = describeHotspot(hotspot, whole, unit);
   const mentioned = new Set([hotspot.functionName, hotspot.callee, hotspot.reachedFrom]);
   return named.every(([name]) => mentioned.has(name)) ? first : `${first} ${largest}`;
 }
 
-function describeHotspot(hotspot: Hotspot, whole: number, profileTypeId: string): string {
+function describeHotspot(hotspot: Hotspot, whole: number, unit: LevelUnit): string {
   const { functionName, callee, a, b } = hotspot;
   const place = `under ${inBackticks(functionName)}${callee && `, mostly in ${inBackticks(callee)}`}`;
   const entry = hotspot.reachedFrom && ` It is reached from ${inBackticks(hotspot.reachedFrom)}.`;
-  return `${partText(b - a, whole, profileTypeId)} is ${place}.${entry}`;
+  return `${partText(b - a, whole, unit)} is ${place}.${entry}`;
 }
 
 /**

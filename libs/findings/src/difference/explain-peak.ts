@@ -70,19 +70,19 @@ export function explainPeak(
   if (!peak) return { summary: "There is no time to compare with. Choose a longer time range.", labels: [] };
   const { a, b, labels } = peak;
   if (b.level === 0) return { a, b, labels: [], summary: "There are no samples in that time." };
-  const levels = describeLevels({ a: a.level, b: b.level }, profileTypeId);
+  const levels = describeLevels({ a: a.level, b: b.level }, { profileTypeId });
   if (!difference) return { a, b, labels, summary: `${levels} That is within the usual variation.` };
   // The mean of all instances says little about the one that grew.
   const place = isGauge(profileTypeId) && labels.find(({ isSampleLabel }) => !isSampleLabel);
   // In a steady fleet, an instance changes by more than its part of the mean does.
   if (place && (difference.b - difference.a) / place.change < MIN_OWN_CHANGE)
     return { a, b, labels: [], summary: `${levels} Instances have come or gone, which moves the mean.` };
-  const own = describeLevels(difference, profileTypeId).replace(/^.* per instance/u, "There, it");
+  const own = describeLevels(difference, { profileTypeId }).replace(/^.* per instance/u, "There, it");
   const sentences = [
     levels,
     describeLabels(peak, profileTypeId),
     ...(place ? [own] : []),
-    describeCode(difference, profileTypeId, isGauge(profileTypeId) ? undefined : b.level - a.level),
+    describeCode(difference, { profileTypeId }, isGauge(profileTypeId) ? undefined : b.level - a.level),
   ];
   return { a, b, labels, difference, summary: sentences.join(" ") };
 }
@@ -91,7 +91,7 @@ function describeLabels({ a, b, labels }: LocatedPeak, profileTypeId: string): s
   if (labels.length === 0) return "No label value stands out.";
   const parts = labels.map(({ name, values, change, isSampleLabel }) => {
     const place = `${isSampleLabel ? "in" : "on"} ${asWord(name)}=${values.map(asWord).join(" or ")}`;
-    return `${partText(change, b.level - a.level, profileTypeId)} is ${place}.`;
+    return `${partText(change, b.level - a.level, { profileTypeId })} is ${place}.`;
   });
   return parts.join(" ");
 }

@@ -101,7 +101,7 @@ function describeVerdict(finding: Measured, context: SummaryContext, details: De
 
 function describeLeak({ cause, heap }: Leak, context: SummaryContext): string {
   const since = context.version ? ` since ${asWord(context.version)}` : "";
-  const { a, b } = mapSides(heap, (level) => levelText(level, context.profileTypeId, 2));
+  const { a, b } = mapSides(heap, (level) => levelText(level, context, 2));
   const doubt = blindSpotOf(context.profileTypeId)
     ? " The profiler sees only a part of the heap, so rising load would look the same."
     : "";

@@ -1,4 +1,4 @@
-import type { LineCosts, ProfileAnalysis, ProfileTypeUsage, Run } from "@hearth/analysis";
+import type { LabelTotalsReport, LineCosts, ProfileAnalysis, ProfileTypeUsage, Run } from "@hearth/analysis";
 import { NotFoundError } from "@hearth/errors";
 import { VERSION_LABELS } from "@hearth/labels/identity";
 import { QuerierService } from "@hearth/proto/querier/v1";
@@ -10,7 +10,13 @@ import type { Params } from "../text/address.ts";
 import { EBPF_FILTER, OMITTED_EBPF } from "../text/ebpf.ts";
 import { equals, formatFilters, splitSelector, withoutBraces } from "../text/filters.ts";
 import type { Format } from "../text/numbers.ts";
-import { isEquivalentType, sortTypeIds, typeParam, type ProfileType } from "../text/profile-types.ts";
+import {
+  isEquivalentType,
+  sortTypeIds,
+  typeOfLevels,
+  typeParam,
+  type ProfileType,
+} from "../text/profile-types.ts";
 import type { TimeRange } from "../text/time-range.ts";
 import { NoDataError, quote, suggest } from "./errors.ts";
 import { MAX_GRAPH_NODES, type LabelBreakdown, type ListOptions, type Source } from "./source.ts";
@@ -32,6 +38,8 @@ export class ServerSource implements Source {
   readonly range: TimeRange;
   readonly type: ProfileType;
   readonly usage: ProfileTypeUsage;
+  /** True for a span or trace, whose cost is not divided by time. */
+  readonly levelsAreTotals: boolean;
   readonly format: Format;
   readonly benchmarkOutputs = [];
   readonly #omitsEbpf: boolean;
@@ -40,8 +48,8 @@ export class ServerSource implements Source {
   static async open(server: Server, selection: Selection): Promise<ServerSource> {
     const { name, type, range } = selection;
     const request = { labelSelector: selectorFor(name), ...rangeFields(range) };
-    const { profileTypes, omitsEbpf = false } = await server.analysis("getLabelTotals", request);
-    const usages = profileTypes.filter(({ total }) => total > 0);
+    const totals = await server.analysis("getLabelTotals", request);
+    const usages = totals.profileTypes.filter(({ total }) => total > 0);
     const ids = sortTypeIds(usages.map(({ profileTypeId }) => profileTypeId));
     if (ids.length === 0) throw await noProfiles(server, selection);
     const id = type === undefined ? ids[0]! : chooseType(type, ids, quote(name));
@@ -50,21 +58,22 @@ export class ServerSource implements Source {
         `the profiles of the type ${other} are left out, because they cannot be added to ${id}`,
       );
     const usage = usages.find(({ profileTypeId }) => profileTypeId === id)!;
-    return new ServerSource(server, selection, usage, omitsEbpf && reportedType(id).isCpu);
+    return new ServerSource(server, selection, usage, totals);
   }
 
   private constructor(
     server: Server,
     { name, range }: Selection,
     usage: ProfileTypeUsage,
-    omitsEbpf: boolean,
+    { omitsEbpf = false, levelsAreTotals = false }: LabelTotalsReport,
   ) {
-    this.#omitsEbpf = omitsEbpf;
     this.server = server;
     this.name = name;
     this.selector = selectorFor(name);
     this.range = range;
-    this.type = reportedType(usage.profileTypeId);
+    this.levelsAreTotals = levelsAreTotals;
+    this.type = typeOfLevels(reportedType(usage.profileTypeId), this);
+    this.#omitsEbpf = omitsEbpf && this.type.isCpu;
     this.usage = usage;
     this.format = (amount) => this.type.formatLevel((amount / usage.total) * usage.level);
   }

@@ -16,7 +16,7 @@ export interface Source {
   readonly jsonFields: object;
   /**
    * Formats a sum of samples: as a rate or a gauge's mean per instance for a server, and as it is
-   * for files.
+   * for files, spans and traces.
    */
   readonly format: Format;
   /** The reasons why samples may be missing. */

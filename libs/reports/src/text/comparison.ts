@@ -35,7 +35,7 @@ export interface ChangedCalls {
 const MIN_LISTED_SHARE = 0.03;
 
 export function scalingOf(
-  comparison: Pick<Comparison, "a" | "b" | "scales" | "estimate">,
+  comparison: Pick<Comparison, "a" | "b" | "scales" | "estimate" | "levelsAreTotals">,
   { type, normalization }: { readonly type: ProfileType; readonly normalization: Normalization },
 ): Scaling {
   const { a, b, scales } = comparison;
@@ -53,7 +53,8 @@ export function scalingOf(
     };
   }
   const levelOf = (value: number): number => (value / a.total) * a.level;
-  const unit = type.isGauge ? "Per instance." : type.levelUnit ? `In ${type.levelUnit}.` : "Per second.";
+  const rateUnit = type.levelUnit ? `In ${type.levelUnit}.` : "Per second.";
+  const unit = type.isGauge ? "Per instance." : comparison.levelsAreTotals ? "In total." : rateUnit;
   const levels = `All  A ${type.formatLevel(a.level)}, B ${type.formatLevel(levelOf(b.total * scale))}`;
   const isSameWork = normalization === "work";
   // A heap does not follow the load, so the server never scales a gauge to the same work.

@@ -50,6 +50,20 @@ export function profileType(id: string): ProfileType {
   return { id, name, unit, isGauge, isCpu, formatTotal, formatLevel, formatShortLevel, levelUnit };
 }
 
+/**
+ * Returns the type with which to show the levels of a response. Those of a span or trace are totals,
+ * such as seconds instead of cores.
+ */
+export function typeOfLevels(
+  type: ProfileType,
+  { levelsAreTotals }: { readonly levelsAreTotals?: boolean | undefined },
+): ProfileType {
+  const { formatTotal } = type;
+  return levelsAreTotals
+    ? { ...type, formatLevel: formatTotal, formatShortLevel: formatTotal, levelUnit: "" }
+    : type;
+}
+
 /** Returns a type's name as it is written within a sentence, such as "live heap" or "CPU". */
 export function typeNoun({ name }: ProfileType): string {
   return name.replace(/^[A-Z][a-z]/u, (start) => start.toLowerCase());

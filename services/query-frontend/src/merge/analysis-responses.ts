@@ -51,7 +51,7 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
     case "profile":
       return [method.analyzeProfile.output, analyzeFunctions(task.data, task.options)];
     case "comparison": {
-      const { profileTypeId, options, selections } = task;
+      const { profileTypeId, options, selections, levelsAreTotals } = task;
       // If the aggregates cover only some of the profiles, `whole` has the sums of all of them.
       const whole = task.whole && decodeReduced(task.whole, options);
       const sides = decodeComparison(task);
@@ -59,12 +59,12 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
       const isSameCode = version === undefined && !task.isOtherCode;
       const { finding, ...rest } = compareProfiles(
         sides,
-        { ...options, profileTypeId, version, isSameCode },
+        { ...options, profileTypeId, version, isSameCode, levelsAreTotals },
         whole,
       );
       return [
         method.compareProfiles.output,
-        { ...rest, ...(finding && { finding: { ...finding, ...selections } }) },
+        { ...rest, levelsAreTotals, ...(finding && { finding: { ...finding, ...selections } }) },
       ];
     }
     case "peak": {
@@ -113,6 +113,7 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
           }),
           omitsEbpf: task.omitsEbpf,
           ratesFromMs: task.ratesFromMs,
+          levelsAreTotals: task.levelsAreTotals,
         },
       ];
     }

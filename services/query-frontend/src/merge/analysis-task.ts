@@ -64,6 +64,7 @@ type AnalysisInputs =
       readonly timeSeries: UsageReports | undefined;
       readonly ratesFromMs: number;
       readonly divisorMs: number;
+      readonly levelsAreTotals: boolean;
       readonly maxValues: number;
       readonly omitsEbpf: boolean;
     }

@@ -43,6 +43,7 @@ export interface Proration extends TimeSpan {
   readonly gaugeUnitMs: number;
   readonly nowMs?: number;
   readonly includesEnd?: boolean;
+  readonly countsWhole?: boolean;
 }
 
 /**

@@ -68,6 +68,14 @@ export function profilesOf(selector: SampleSelector | undefined): Partial<Sample
 }
 
 /**
+ * Tells whether a selector asks for spans or traces. Profiles don't record when within their
+ * interval a span ran, so its cost can neither be cut to a range nor divided by one.
+ */
+export function selectsSpans(selector: Partial<SampleSelector> | undefined): boolean {
+  return Boolean(selector?.spanIds?.length || selector?.traceIds?.length);
+}
+
+/**
  * Checks a list of function names, and removes duplicates.
  *
  * @throws {InvalidArgumentError} if a name is empty, or if the list exceeds a limit.

@@ -39,7 +39,8 @@ export class ProratedInterval implements TimeSpan {
     this.endMs = isUnfinished ? endMs : Math.min(endMs - shiftMs, range.endMs);
     this.firstMs = Math.max(this.intervals.firstMs, proration?.startMs ?? -Infinity);
     const share = Math.max(0, this.endMs - this.startMs) / (endMs - startMs);
-    this.weight = proration && isGauge ? (share * effectiveDurationMs) / proration.gaugeUnitMs : share;
+    if (proration?.countsWhole) this.weight = share > 0 ? 1 : 0;
+    else this.weight = proration && isGauge ? (share * effectiveDurationMs) / proration.gaugeUnitMs : share;
     return this;
   }
 }

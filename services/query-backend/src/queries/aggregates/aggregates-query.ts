@@ -109,7 +109,7 @@ class Aggregator {
     const page = stackPageOf(selection, this.#filter);
     if (!page) return 0;
     const [proration, selected] = [this.#proration, this.#filter.rows(selection)];
-    if (!proration) return this.#addRows(selection.index, page, selected);
+    if (!proration || proration.countsWhole) return this.#addRows(selection.index, page, selected);
     if (!this.#query.sample)
       this.#addWeighted({ ...page, samples: prorateSamples(selection).samples! }, selected);
     return this.#addRows(selection.index, page, mostlyWithin(selection.intervals!, selected, proration));
@@ -247,7 +247,7 @@ class Aggregator {
     }
     // The weighted aggregate is always the first. It covers the same samples as the others, so
     // it alone counts toward the matched total.
-    const isWeighted = this.#proration && !this.#query.sample;
+    const isWeighted = this.#proration && !this.#proration.countsWhole && !this.#query.sample;
     this.#filter.countMatched(isWeighted ? { low: total.low.subarray(0, 1), high: total.high } : total);
     const profileCounts = new Uint32Array(aggregates.length);
     for (const [set, aggregate] of this.#aggregateOfSet.entries())

@@ -70,6 +70,9 @@ export class Spreader {
     if (isGauge && sumsOnly) this.presence.add(dataset, selected, groupOf);
     const profiles = isGauge && !sumsOnly && new ProfileCounter();
     const { stepMs } = points.steps;
+    // A row that counts whole is added to its first step. The others only get a point.
+    const countsWhole = this.#proration.countsWhole && !isGauge;
+    const rateWeight = countsWhole ? 0 : 1;
     let [series, group] = [-1, 0];
     for (let position = 0; position < selected.length; position++) {
       const row = selected[position]!;
@@ -79,9 +82,14 @@ export class Spreader {
       const count = profiles ? newProfiles(profiles, rows, row, group) : 0;
       const { startMs, endMs } = counted.at(row);
       const [wholeWeight, lengthMs] = [
-        isGauge ? intervals!.effectiveDurationMs : 1,
+        isGauge ? intervals!.effectiveDurationMs : rateWeight,
         intervals!.endMs - intervals!.startMs,
       ];
+      if (countsWhole && startMs < endMs) {
+        this.#moveTo(group, startMs);
+        points.sums[latest.point]! += value;
+        if (functionSums) points.addFunctions(latest.point, functionSums, position, 1);
+      }
       for (let fromMs = startMs; fromMs < endMs;) {
         if (group !== latest.group || fromMs < latest.startMs || fromMs > latest.endMs)
           this.#moveTo(group, fromMs);

@@ -33,6 +33,8 @@ export interface ComparisonInputs {
   readonly whole: ReducedFunctions | undefined;
   /** The time that each side's rates are divided by. By default, it is the profiled time. */
   readonly divisorsMs?: readonly (number | undefined)[];
+  /** Whether these divisors make each level equal to its total, as for a span or trace. */
+  readonly levelsAreTotals?: boolean;
   readonly a: AggregatesAndUsage;
   readonly b: AggregatesAndUsage;
 }

@@ -17,10 +17,11 @@ import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import { allowSubsamples, selectsIds } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { selectsSpans } from "../../request/sample-filter.ts";
 import { optionsOf, type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchReducedFunctions } from "../functions/functions-query.ts";
 import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
-import { fetchProratedSelection, fetchRateDuration } from "../usage/proration.ts";
+import { fetchProratedSelection, fetchRateDuration, TOTALS_DIVISOR_MS } from "../usage/proration.ts";
 import { oneStep } from "../usage/usage-query.ts";
 import {
   fetchAggregates,
@@ -169,6 +170,8 @@ export async function fetchComparisonTask(
   const a = selectionOf(frontend, { ...request.a, profileTypeId, filter }, call);
   const b = selectionOf(frontend, { ...request.b, profileTypeId, filter }, call);
   const options = { ...asked, prefixes: await fetchOwnCodePrefixes(frontend, call) };
+  // A span has no rate, and both sides need the same unit.
+  const levelsAreTotals = selectsSpans(a.selector) || selectsSpans(b.selector);
   // The rates of a version are based on the time in which it ran, not on the whole range.
   const divisorOf = async ({ range, matchers, selector }: SampleSelection) =>
     matchers.some(({ name = "" }) => VERSION_LABELS.includes(name)) || selectsIds(selector)
@@ -176,11 +179,18 @@ export async function fetchComparisonTask(
       : (await fetchRateDuration(frontend, range, call)).divisorMs;
   const [inputs, ...divisorsMs] = await Promise.all([
     fetchComparison(frontend, { profileTypeId, a, b, options }, call),
-    divisorOf(a),
-    divisorOf(b),
+    ...[a, b].map(async (side) => (levelsAreTotals ? TOTALS_DIVISOR_MS : await divisorOf(side))),
   ]);
   const selections = { a: selectionJson(request.a), b: selectionJson(request.b) };
-  return { type: "comparison", ...inputs, divisorsMs, selections, options, isOtherCode: request.isOtherCode };
+  return {
+    type: "comparison",
+    ...inputs,
+    divisorsMs,
+    levelsAreTotals,
+    selections,
+    options,
+    isOtherCode: request.isOtherCode,
+  };
 }
 
 function selectionJson(selection: ComparedSelection): JsonValue {

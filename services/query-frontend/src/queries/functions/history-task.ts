@@ -14,6 +14,7 @@ import {
   filteredSelection,
   functionNames,
   profilesOf,
+  selectsSpans,
 } from "../../request/sample-filter.ts";
 import { HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
 import { fetchRateDuration, fetchTotalUsage, withProration, prorationOf } from "../usage/proration.ts";
@@ -117,7 +118,13 @@ async function fetchTimes(
   if (range) checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
   const [first, end] = [Math.floor(startMs / stepMs), Math.ceil(endMs / stepMs)];
   const grid = { startMs: first * stepMs, stepMs, stepCount: end - first };
-  return { grid, startMs: ratesFromMs, endMs, gaugeUnitMs: gaugeUnitOf(usage) };
+  return {
+    grid,
+    startMs: ratesFromMs,
+    endMs,
+    gaugeUnitMs: gaugeUnitOf(usage),
+    levelsAreTotals: selectsSpans(selector),
+  };
 }
 
 /** Fetches encoded `TimeSeriesReport` messages, in which bucket `i` is step `i` of the grid. */
@@ -139,7 +146,7 @@ async function fetchFunctionSums(
   const scope = {
     tenants: call.tenants,
     range,
-    proration: { startMs, endMs, gaugeUnitMs },
+    proration: { startMs, endMs, gaugeUnitMs, countsWhole: selectsSpans(selector) },
     matchers: [...matchers, HAS_STACK_TRACES],
     sections: SAMPLE_SECTIONS,
     allowedDownsampling: allowSubsamples(selector, { hours: grid.stepMs % HOUR_MS === 0, steps }),

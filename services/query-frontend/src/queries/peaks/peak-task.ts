@@ -10,6 +10,7 @@ import type { ExplainPeakRequest } from "@hearth/proto/hearth/v1";
 
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import { selectsSpans } from "../../request/sample-filter.ts";
 import { type Matcher, parseProfileType } from "../../request/selectors.ts";
 import { type SampleSelection, selectionOf } from "../analysis-request.ts";
 import { fetchComparison } from "../aggregates/comparison-query.ts";
@@ -28,7 +29,7 @@ const NO_ENDPOINT = ENDPOINT_LABELS.map((name) => ({ name, type: MatchType.EQUAL
  * last, and only from the processes that account for the difference.
  *
  * @throws {InvalidArgumentError} if the window (the user's own choice of the peak) is empty, or not
- *   within the range.
+ *   within the range, or if the request selects a span or trace.
  */
 export async function fetchPeakTask(
   frontend: QueryFrontend,
@@ -36,6 +37,11 @@ export async function fetchPeakTask(
   call: QueryCall,
 ): Promise<AnalysisTask> {
   const selection = selectionOf(frontend, request, call);
+  if (selectsSpans(selection.selector)) {
+    throw new InvalidArgumentError(
+      "a span or trace has no peak, because profiles don't record when it ran; remove its id from the selection",
+    );
+  }
   const profileTypeId = formatProfileType(parseProfileType(request.profileTypeId));
   const task = { type: "peak", profileTypeId } as const;
   const periods = await fetchPeriods(frontend, selection, request, call);

@@ -4,8 +4,9 @@ import type { ListProfilesRequest } from "@hearth/proto/hearth/v1";
 import { sectionsFor } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { type FilteredSelection, filteredSelection } from "../../request/sample-filter.ts";
+import { type FilteredSelection, filteredSelection, selectsSpans } from "../../request/sample-filter.ts";
 import { labelMatchers, HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
+import { overlapWith } from "../usage/proration.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";
 
 const DEFAULT_MAX_PROFILES = 50;
@@ -27,6 +28,7 @@ export async function fetchProfileListTask(
     {
       tenants: call.tenants,
       range,
+      proration: selectsSpans(selector) ? overlapWith(range) : undefined,
       matchers: [...matchers, HAS_STACK_TRACES],
       sections: sectionsFor(selector),
     },

@@ -6,9 +6,9 @@ import type { GetLabelTotalsRequest } from "@hearth/proto/hearth/v1";
 
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { filteredSelection } from "../../request/sample-filter.ts";
+import { filteredSelection, selectsSpans } from "../../request/sample-filter.ts";
 import { labelMatchers, parseProfileType, PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
-import { fetchRateDuration, withProration } from "./proration.ts";
+import { fetchRateDuration, TOTALS_DIVISOR_MS, withProration } from "./proration.ts";
 import { fetchUsage, halfOpenRange } from "./usage-query.ts";
 
 const DEFAULT_MAX_VALUES = 100;
@@ -49,12 +49,15 @@ export async function fetchLabelTotalsTask(
       : undefined,
     fetchRateDuration(frontend, query.range, call),
   ]);
+  const levelsAreTotals = selectsSpans(query.selector);
   return {
     type: "label-totals",
     profileTypeId,
     usage,
     timeSeries,
     ...rateDuration,
+    ...(levelsAreTotals && { divisorMs: TOTALS_DIVISOR_MS }),
+    levelsAreTotals,
     maxValues: request.maxValues || DEFAULT_MAX_VALUES,
     // eBPF profiles are left out where an SDK or the scraper has recorded the same program.
     omitsEbpf: Boolean(call.sources?.replaced.size),

@@ -20,11 +20,15 @@ import { TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
 import { selectsIds, type Proration } from "../../plan/query-scope.ts";
 import { queryError } from "../../query-errors.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
+import { selectsSpans } from "../../request/sample-filter.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 import { fetchUsage, gridOver, oneStep, type UsageQuery } from "./usage-query.ts";
 
 /** A range that ends at most this long ago was meant to end now. */
 const PRESENT_MS = 60_000;
+
+/** Levels are per second, so with this divisor, a level equals its total. */
+export const TOTALS_DIVISOR_MS = 1000;
 
 /** The start and the length of the time that rates are divided by. */
 type RateDuration = Record<"ratesFromMs" | "divisorMs", number>;
@@ -34,8 +38,15 @@ export function prorationOf({ startMs, endMs }: QueryRange): Proration {
   return { startMs, endMs: endMs + 1, gaugeUnitMs: GAUGE_UNIT_MS };
 }
 
+/** Counts each profile whole if any part of it lies in the range. Such ranges don't add up. */
+export function overlapWith(range: QueryRange): Proration {
+  return { ...prorationOf(range), countsWhole: true };
+}
+
 /**
- * Makes a selection count each profile by its share within the range, unless it is a lookup by ID.
+ * Makes a selection count each profile by its share within the range. A span or trace counts whole
+ * if its profile overlaps the range, and a profile that is asked for by ID if its timestamp is in it.
+ *
  * An uploaded profile without a time is stored as if it began at its upload, so a range that ends
  * now also counts the part of it that lies in the future.
  */
@@ -44,6 +55,7 @@ export function withProration<Selection extends UsageQuery>(
   selection: Selection,
 ): Selection {
   const { range, selector } = selection;
+  if (range && selectsSpans(selector)) return { ...selection, proration: overlapWith(range) };
   if (!range || selectsIds(selector)) return selection;
   const nowMs = clock.nowMs();
   return { ...selection, proration: { ...prorationOf(range), ...(endsNow(range, nowMs) && { nowMs }) } };
@@ -61,7 +73,7 @@ export async function fetchProratedSelection<Selection extends UsageQuery>(
 ): Promise<Selection> {
   const selection = withProration(frontend, plain);
   const { range, matchers, proration } = selection;
-  if (!proration || !isGauge(profileTypeId)) return selection;
+  if (!proration || proration.countsWhole || !isGauge(profileTypeId)) return selection;
   // With a chart's steps, we read the same rows or sums as the UI's headline number does.
   const grid = gridOver(range, MAX_CHART_STEPS);
   const usage = await fetchTotalUsage(frontend, { range, matchers, proration, grid }, call);

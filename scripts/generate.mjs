@@ -21,6 +21,11 @@ const GENERATORS = {
     files: ["test/repository/metrics/metrics-page.ts"],
     isRoutine: true,
   },
+  senders: {
+    about: "Generates docs/reference/senders.md from the table of senders.",
+    files: ["test/repository/senders-page.ts"],
+    isRoutine: true,
+  },
   version: {
     about: "Copies the version from package.json to the chart, the Dockerfile and the docs.",
     files: ["scripts/generate-version.mjs"],

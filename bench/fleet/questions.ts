@@ -1,6 +1,6 @@
 import type { TimeSpan } from "@hearth/block";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
-import { LANGUAGE_LABELS } from "@hearth/reports/text/names";
+import { SENDER_LABELS } from "@hearth/labels/senders";
 
 import { ANALYSIS, CPU, QUERIER } from "../system/aging/ask.ts";
 import type { Question, Send } from "../system/aging/measure.ts";
@@ -22,7 +22,7 @@ export function fleetQuestions(
   const all = { profileTypeID: CPU, labelSelector: "{}", start, end: end - 1 };
   return {
     start: async (send) => {
-      const labelNames = ["service_name", "__profile_type__", ...NAMESPACE_LABELS, ...LANGUAGE_LABELS];
+      const labelNames = ["service_name", "__profile_type__", ...NAMESPACE_LABELS, ...SENDER_LABELS];
       await send([`${QUERIER}/GetProfileStats`, {}]);
       await send([`${QUERIER}/Series`, { labelNames, start, end: end - 1 }]);
       const note = await listChanges(send, { ...range, skipChecks: true });

@@ -492,3 +492,22 @@ describe("usage groups of an export", () => {
     expect(statuses.map(({ statusCode }) => statusCode)).toEqual([200, 429]);
   });
 });
+
+// With `?seconds=`, Go stamps allocations and locks with their end, and CPU time with its start.
+it.each([
+  { type: "alloc_space", scope: "pprofreceiver/httpclientscraper", startMs: NOW_MS - 30_000 },
+  { type: "cpu", scope: "pprofreceiver/httpclientscraper", startMs: NOW_MS },
+  { type: "alloc_space", scope: "other", startMs: NOW_MS },
+])("stores $type from the scope $scope at its start", async ({ type, scope, startMs }) => {
+  const sent = exportOf([{ ...cpuProfile, durationNano: 30_000_000_000n }]);
+  sent.dictionary!.stringTable = sent.dictionary!.stringTable.with(1, type);
+  const scoped = {
+    scopeProfiles: [
+      { scope: { name: scope }, profiles: sent.resourceProfiles[0]!.scopeProfiles[0]!.profiles },
+    ],
+  };
+  const bench = testBench();
+  const request = { resourceProfiles: [scoped], dictionary: sent.dictionary! };
+  await post(bench, binary(create(ExportProfilesServiceRequestSchema, request)));
+  expect(bench.writer.columns.map(({ rows }) => rows.timeMs[0])).toEqual([startMs]);
+});

@@ -1,6 +1,7 @@
 import type { ChangeReport, Outlier, ServiceChanges } from "@hearth/findings";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
-import { LANGUAGE_LABELS, languageOf, shortServiceName } from "@hearth/reports/text/names";
+import { SENDER_LABELS } from "@hearth/labels/senders";
+import { languageOf, shortServiceName } from "@hearth/reports/text/names";
 import {
   CPU_TYPE_ID,
   isEquivalentType,
@@ -151,6 +152,6 @@ function fetchReport(
 }
 
 async function fetchServices(range: TimeRange, signal: AbortSignal): Promise<ServiceInfo[]> {
-  const labelNames = ["service_name", "__profile_type__", ...NAMESPACE_LABELS, ...LANGUAGE_LABELS];
+  const labelNames = ["service_name", "__profile_type__", ...NAMESPACE_LABELS, ...SENDER_LABELS];
   return describeServices(await fetchLabelSets(labelNames, range, signal));
 }

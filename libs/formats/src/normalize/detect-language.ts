@@ -1,18 +1,5 @@
 import type { WorkingProfile } from "./working-profile.ts";
 
-/** Pyroscope calls a profiling agent a "spy". */
-const LANGUAGE_OF_SPY = new Map([
-  ["dotnetspy", "dotnet"],
-  ["gospy", "go"],
-  ["phpspy", "php"],
-  ["pyspy", "python"],
-  ["rbspy", "ruby"],
-  ["nodespy", "nodejs"],
-  ["javaspy", "java"],
-  ["grafana-agent.java", "java"],
-  ["pyroscope-rs", "rust"],
-]);
-
 /** The string prefixes and suffixes that are typical of each language. The first match wins. */
 const AFFIXES = [
   { language: "go", affixes: [".go", "/usr/local/go/"] },
@@ -31,18 +18,12 @@ const IS_FIRST_BYTE = flagsOf(AFFIXES.map(({ affix }) => affix[0]!));
 const IS_LAST_BYTE = flagsOf(AFFIXES.map(({ affix }) => affix.at(-1)!));
 
 /**
- * Detects the language of the profiled program from the agent's name. If that name is not
- * recognized, we look for the first string in the profile that resembles a file or package name of
- * a known language.
+ * Guesses the language of the profiled program from the first string in the profile that resembles
+ * a file or package name of a known language.
  *
- * @param spyName - the value of the `pyroscope_spy` label, or an empty string if there is none.
  * @returns the language, or `unknown` if nothing matches.
  */
-export function detectLanguage(profile: WorkingProfile, spyName: string): string {
-  return LANGUAGE_OF_SPY.get(spyName) ?? languageOfStrings(profile);
-}
-
-function languageOfStrings({ bytes, stringStart, stringEnd, stringCount }: WorkingProfile): string {
+export function detectLanguage({ bytes, stringStart, stringEnd, stringCount }: WorkingProfile): string {
   for (let index = 0; index < stringCount; index++) {
     const start = stringStart[index]!;
     const end = stringEnd[index]!;

@@ -1,3 +1,5 @@
+import type { Language } from "@hearth/labels/senders";
+
 import { checkForm } from "./open-pprof.ts";
 import { detectLanguage } from "./detect-language.ts";
 import { demangleNames, removeGoShapes, stabilizeJavaNames, type Demangle } from "./function-names.ts";
@@ -9,8 +11,8 @@ import type { WorkingProfile } from "./working-profile.ts";
 export interface NormalizeOptions {
   /** Longer strings keep only their end. The default, 0, means no limit. */
   readonly maxStringBytes?: number | undefined;
-  /** The agent that recorded the profile. Without it, we guess the language from the strings. */
-  readonly spyName?: string | undefined;
+  /** The language of the profile's sender. Without it, we guess from the strings. */
+  readonly language?: Language | undefined;
   /**
    * Whether the profile is the result of a query. Its Go stacks were repaired when they arrived,
    * and repairing the merged stacks again could attach them to the wrong callers.
@@ -40,12 +42,12 @@ export interface NormalizeResult {
  * @throws {InvalidPprofError} if the profile's meaning is unclear.
  */
 export function normalizePprof(profile: WorkingProfile, options: NormalizeOptions = {}): NormalizeResult {
-  const { maxStringBytes = 0, spyName = "", isQueryResult = false, demangle } = options;
+  const { maxStringBytes = 0, isQueryResult = false, demangle } = options;
   let truncatedStrings = truncateStrings(profile, maxStringBytes);
   checkForm(profile);
   const repairedStrings = repairStrings(profile);
   const danglingReferences = normalizeFrames(profile);
-  const language = detectLanguage(profile, spyName);
+  const language = options.language ?? detectLanguage(profile);
   if (language === "go") removeGoShapes(profile);
   const repairedStacks = language === "go" && !isQueryResult ? repairGoStacks(profile) : 0;
   stabilizeJavaNames(profile);

@@ -9,7 +9,7 @@ import type { WorkingProfile } from "../normalize/working-profile.ts";
 import type { LabelSet } from "../parsed/parsed-profile.ts";
 import type { ProfilePart } from "../read-profile-file.ts";
 
-export type MeasurementOptions = Omit<NormalizeOptions, "spyName">;
+export type MeasurementOptions = Omit<NormalizeOptions, "language">;
 
 /** The samples of one type in one part of a file (a profile, or a piece of a large one). */
 export interface Measurement {

@@ -1,3 +1,4 @@
+import { SPY_LABELS } from "@hearth/labels/senders";
 import { literalPattern } from "@hearth/labels/literal-pattern";
 
 export type Operator = "=" | "!=" | "=~" | "!~";
@@ -107,7 +108,7 @@ export function removeFilter(filters: readonly Filter[], filter: Filter): Filter
 
 /** Returns whether a label is worth offering as a filter within one service. */
 export function isUserLabel(name: string): boolean {
-  return !name.startsWith("__") && name !== "service_name" && name !== "pyroscope_spy";
+  return !name.startsWith("__") && name !== "service_name" && !SPY_LABELS.includes(name);
 }
 
 function isSame(a: Filter, b: Filter): boolean {

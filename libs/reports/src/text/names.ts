@@ -1,23 +1,10 @@
+import { LANGUAGES, senderOfLabels, type LabelValues } from "@hearth/labels/senders";
+
 /** The name that is shown for profiles that lack a label. */
 export const NO_VALUE = "(not set)";
 
 export const LIBRARIES_EXPLANATION =
   "Each library includes what it calls in the standard library and the runtime, but not other libraries or your code.";
-
-/** The labels in which SDKs name themselves. Newer SDKs may set only OpenTelemetry's scope name. */
-export const LANGUAGE_LABELS = ["pyroscope_spy", "otel.scope.name", "otel_scope_name"];
-
-const LANGUAGES: readonly (readonly [RegExp, string])[] = [
-  [/^gospy$|pyroscope\/go/u, "Go"],
-  [/^javaspy$|pyroscope\/java/u, "Java"],
-  [/^nodespy$|pyroscope\/node/u, "Node.js"],
-  [/^pyspy$|pyroscope\/python/u, "Python"],
-  [/^rbspy$|pyroscope\/ruby/u, "Ruby"],
-  [/^phpspy$/u, "PHP"],
-  [/^ebpfspy$/u, "eBPF"],
-  [/^dotnetspy$|pyroscope\/dotnet/u, ".NET"],
-  [/^pyroscope-rs$|pyroscope\/rust/u, "Rust"],
-];
 
 const UNNAMED_PREFIX = "unknown_service:";
 
@@ -36,9 +23,9 @@ export function compareNames(a: string, b: string): number {
 }
 
 /** Returns the language that a profile's labels reveal, or "" if they don't. */
-export function languageOf(valueOf: (label: string) => string | undefined): string {
-  const values = LANGUAGE_LABELS.map((label) => valueOf(label) ?? "");
-  return LANGUAGES.find(([pattern]) => values.some((value) => pattern.test(value)))?.[1] ?? "";
+export function languageOf(valueOf: LabelValues): string {
+  const { language, badge = "" } = senderOfLabels(valueOf) ?? {};
+  return language ? LANGUAGES[language].title : badge;
 }
 
 /** Names the first two prefixes of packages or paths, without a host such as "github.com/". */

@@ -234,6 +234,7 @@ class ExportConverter {
         durationNanos: Number(durationNanos) || (this.#options.defaultDurationNanos ?? 0),
         sender: labels.sender,
       },
+      knownSender: labels.knownSender,
       uploadId: profile.id,
       labels: firstGroup.labels,
       payload: this.#payloadOf(

@@ -1,5 +1,6 @@
 import { rejection, type Rejection, type RejectionFacts } from "@hearth/errors";
 import type { Labels } from "@hearth/labels";
+import type { Sender } from "@hearth/labels/senders";
 import {
   profileIdOf,
   RowBuilder,
@@ -66,6 +67,7 @@ export interface ConvertedProfile {
   /** The position of this profile in the export. */
   readonly index: number;
   readonly header: Omit<ProfileHeader, "profileId">;
+  readonly knownSender: Sender | undefined;
   /** The sender's `profile_id`, if any, which distinguishes otherwise identical profiles. */
   readonly uploadId: string | undefined;
   /** The labels of the first sample group, used to identify the profile in error messages. */

@@ -6,6 +6,7 @@
  * those, but we cannot: exports do not identify their process, and may reach any distributor.
  */
 import { knownSampleType } from "@hearth/labels/known-types";
+import { senderOfScope, SENDERS } from "@hearth/labels/senders";
 import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
 import type { AttributeReader } from "./attributes.ts";
 import { RejectedProfile } from "./converted-export.ts";
@@ -16,8 +17,6 @@ export interface ProfileOrigin {
   readonly scope: OtlpScope;
 }
 
-const RECEIVER_SCOPE = "pprofreceiver";
-const SCRAPER_SCOPE = "pprofreceiver/httpclientscraper";
 /** Go's mutex and block profiles both have this period type, and the same sample types. */
 const CONTENTIONS = "contentions";
 /**
@@ -57,7 +56,7 @@ export class PprofReceiverRules {
     // would count it twice. We also check the scope, because the Collector's batching can put the
     // two into different exports.
     const hasTime =
-      scope.name.includes(RECEIVER_SCOPE) ||
+      [SENDERS.pprofScraper, SENDERS.pprofReceiver].some((each) => each === senderOfScope(scope.name)) ||
       (this.#timedRecordings.size > 0 && this.#timedRecordings.has(this.#recordingKey(profile, resource)));
     return hasTime
       ? { ...kind, sampleType: { type: "samples", unit: "count" }, isScaledByPeriod: false }
@@ -81,7 +80,8 @@ export class PprofReceiverRules {
     if (
       metricType === "gauge" &&
       durationNanos > 0n &&
-      (scope.name.includes(SCRAPER_SCOPE) || value.subarray(firstSample, endSample).some((each) => each < 0))
+      (senderOfScope(scope.name) === SENDERS.pprofScraper ||
+        value.subarray(firstSample, endSample).some((each) => each < 0))
     )
       throw ambiguous(
         `${type} has only the change during the profile, and not the amount that exists`,

@@ -1,6 +1,7 @@
 import type { Rejection } from "@hearth/errors";
 import { compareBytes, limitLabelValues, type Label, type Labels } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
+import { senderOfScope, SENDERS, type Sender } from "@hearth/labels/senders";
 import { seriesKey } from "@hearth/profile";
 import type { OtlpAttribute, OtlpResource, OtlpScope } from "../export/otlp-export.ts";
 import type { AttributeFilter, AttributeReader, TextAttribute } from "./attributes.ts";
@@ -28,12 +29,6 @@ type Outcome =
 const MAX_ATTRIBUTES = 1024;
 
 /**
- * OpenTelemetry's eBPF profiler names its scope after its Go module, or after the Collector that
- * contains it. Both names include this text.
- */
-const EBPF_SCOPE = "ebpf-profiler";
-
-/**
  * Builds the label sets for the profiles in one resource and scope. If several attributes have the
  * same key, we use the first non-empty value, looking at the resource first, then the scope, and
  * then the sample.
@@ -57,6 +52,8 @@ export class ScopeLabels {
   readonly identity: Uint8Array;
   /** See `RowColumns.sender`. */
   readonly sender: number;
+  /** The entry in the table of senders, if there is one. */
+  readonly knownSender: Sender | undefined;
   /** Whether the eBPF profiler has made the profiles. */
   readonly isEbpf: boolean;
   #trimmedCount = 0;
@@ -73,7 +70,8 @@ export class ScopeLabels {
     this.#attributes = new Map(kept.slice(0, Math.min(this.#maxCount, MAX_ATTRIBUTES)));
     this.#leftOutCount = kept.length - this.#attributes.size;
     this.#service = serviceOf(ofResource);
-    this.isEbpf = scope.name.includes(EBPF_SCOPE);
+    this.knownSender = senderOfScope(scope.name);
+    this.isEbpf = this.knownSender === SENDERS.otelEbpf;
     this.#prepareLabels = options.prepareLabels;
     this.identity = reader.identityOf(all);
     this.sender = reader.senderOf(all);

@@ -17,6 +17,7 @@ import { isPreciseTime } from "@hearth/profile";
 import type { ReportedProfile } from "../../arrivals/report.ts";
 import { encodeBatches, type PreparedBatch } from "../batch.ts";
 import { evaluatorOf, type MeteringTask } from "../metering/usage-groups.ts";
+import { coveredTime } from "../pprof/covered-time.ts";
 import { ExpansionBudget } from "../pprof/expansion-budget.ts";
 import { withOwnSymbols } from "../pprof/build-services.ts";
 import type { PrepareLimits, Relabel } from "../pprof/prepare-input.ts";
@@ -228,7 +229,8 @@ function withinWindow(
 ): { profiles: readonly ConvertedProfile[]; rejections: readonly ProfileRejection[] } {
   const kept: ConvertedProfile[] = [];
   const outside: ProfileRejection[] = [];
-  for (const profile of profiles) {
+  for (const stated of profiles) {
+    const profile = withCoveredTime(stated, limits);
     const time = rejectionOr(() =>
       checkTime(profile.header.timeNanos, profile.labels, {
         nowNanos,
@@ -241,6 +243,15 @@ function withinWindow(
   }
   const all = [...rejections, ...outside].sort((a, b) => a.index - b.index);
   return { profiles: kept, rejections: all };
+}
+
+function withCoveredTime(profile: ConvertedProfile, limits: PrepareLimits): ConvertedProfile {
+  const { header, knownSender: sender } = profile;
+  const { timeNanos } = coveredTime(
+    { timeNanos: header.timeNanos, durationNanos: BigInt(header.durationNanos) },
+    { sender, sampleTypes: header.sampleTypes.map(({ type }) => type), limits },
+  );
+  return timeNanos === header.timeNanos ? profile : { ...profile, header: { ...header, timeNanos } };
 }
 
 /** Returns the result of `check`, or the rejection if it throws a `ProfileRejectedError`. */

@@ -49,7 +49,7 @@ export interface PrepareLimits {
   readonly renameWallCpu: boolean;
   /**
    * Whether to store a profile's time and duration as the client states them, as Pyroscope does.
-   * Otherwise, `coveredTime` in `ingest-hints.ts` corrects them for SDKs that stamp the end.
+   * Otherwise, `coveredTime` corrects them for senders that stamp the end.
    */
   readonly keepsStatedTimes?: boolean;
   /** Whether the samples of JFR recordings get labels for their thread and class. */

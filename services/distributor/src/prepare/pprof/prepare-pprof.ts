@@ -17,24 +17,27 @@ import {
   type PprofProfile,
 } from "@hearth/formats/pprof";
 import { labelValue, reduceSessionId, sortLabels, type Labels } from "@hearth/labels";
-import { isPreciseTime, profileIdOf, senderOf, type ProfileHeader, type TypeAndUnit } from "@hearth/profile";
+import { senderOfProfile, type Sender } from "@hearth/labels/senders";
+import {
+  isPreciseTime,
+  profileIdOf,
+  SCRAPE_ID_PREFIX,
+  senderOf,
+  type ProfileHeader,
+  type TypeAndUnit,
+} from "@hearth/profile";
 import { scaledLimit, releaseBytes } from "@hearth/runtime";
 import { askForMemory } from "@hearth/worker-pool";
 
 import { labelsToStore, type MeteringDecision, type SeriesEvaluator } from "../metering/usage-groups.ts";
 import { buildServices } from "./build-services.ts";
-import {
-  applyIngestHints,
-  coveredTime,
-  isDotnet,
-  withProfileName,
-  type CoveredTime,
-} from "./ingest-hints.ts";
+import { coveredTime, type CoveredTime } from "./covered-time.ts";
+import { prefixFilenames, withProfileName } from "./ingest-hints.ts";
 import { uploadIdOf, type PrepareInput, type Relabel, type Relabeling } from "./prepare-input.ts";
 import { ProfileRejectedError, type PreparedProfile, type PrepareOutcome } from "./prepared-profile.ts";
 import { selectSamples, stripSamples, truncateStacks } from "./reduce-samples.ts";
 import { readSampleLabels, weighLabelSets } from "./sample-labels.ts";
-import { renameSampleTypes, storedTypes } from "./sample-types.ts";
+import { renameSampleTypes, sampleTypeNames, storedTypes } from "./sample-types.ts";
 import { checkDistinctNames, checkLabels, limitWarnings, splitSamples } from "./split-samples.ts";
 import {
   checkLimits,
@@ -153,16 +156,21 @@ function prepare(
   { labels, payload, memory, demangle, evaluate }: Decompressed,
 ): PreparedProfile {
   const { limits, ingest } = input;
-  const profile = openPprof(payload, { repairFunctionIds: ingest !== undefined && isDotnet(ingest), memory });
+  const sender = recognizeSender(input);
+  const repairFunctionIds = ingest !== undefined && sender?.omitsFunctionIds === true;
+  const profile = openPprof(payload, { repairFunctionIds, memory });
   const { pprof } = profile;
   checkSampleTypes(profile);
   renameSampleTypes(profile);
-  const receivedLabels = nameProfile(profile, labels, input);
+  const receivedLabels = nameProfile(profile, labels, input, sender);
   const metering = evaluate(receivedLabels);
   const named = labelsToStore(receivedLabels, metering);
   if (named === undefined) return emptyResult(metering, { labels: receivedLabels, pprof, payload });
   if (metering?.action === "strip") stripSamples(profile);
-  const { timeNanos, durationNanos, ...normalized } = checkAndNormalize(profile, named, input, demangle);
+  const { timeNanos, durationNanos, ...normalized } = checkAndNormalize(profile, named, input, {
+    sender,
+    demangle,
+  });
 
   const types = storedTypes(profile, named, relabeling.sampleType);
   checkTotals(profile, types);
@@ -219,9 +227,24 @@ function prepare(
   };
 }
 
-function nameProfile(profile: WorkingProfile, labels: Labels, { ingest, limits }: PrepareInput): Labels {
+function recognizeSender({ labels, ingest, id }: PrepareInput): Sender | undefined {
+  const configuredTypes = [...(ingest?.sampleTypeConfig?.keys() ?? [])];
+  return senderOfProfile(
+    (name) => labelValue(labels, name),
+    ingest
+      ? { route: "ingest", spyName: ingest.spyName, configuredTypes }
+      : { route: id?.startsWith(SCRAPE_ID_PREFIX) ? "scraper" : "push" },
+  );
+}
+
+function nameProfile(
+  profile: WorkingProfile,
+  labels: Labels,
+  { ingest, limits }: PrepareInput,
+  sender: Sender | undefined,
+): Labels {
   if (ingest === undefined) return labels;
-  applyIngestHints(profile, ingest, maxSizeBytesOf(limits));
+  prefixFilenames(profile, sender, maxSizeBytesOf(limits));
   return sortLabels(withProfileName(labels, profile, ingest));
 }
 
@@ -235,17 +258,18 @@ function checkAndNormalize(
   profile: WorkingProfile,
   labels: Labels,
   input: PrepareInput,
-  demangle: Demangle | undefined,
+  { sender, demangle }: { readonly sender: Sender | undefined; readonly demangle: Demangle | undefined },
 ): NormalizeResult & CoveredTime & { readonly truncatedStacks: number } {
-  const { limits, nowNanos } = input;
-  const { timeNanos: startNanos, durationNanos } = coveredTime(profile, input);
+  const { limits, ingest, nowNanos } = input;
+  const context = { sender, sampleTypes: sampleTypeNames(profile), ingest, limits };
+  const { timeNanos: startNanos, durationNanos } = coveredTime(profile.pprof, context);
   checkNotEmpty(profile);
   const timeNanos = checkTime(startNanos, labels, { nowNanos, ...limits });
   checkLimits(profile, labels, limits);
   const truncatedStacks = truncateStacks(profile, limits.maxProfileStacktraceDepth);
   const normalized = normalizePprof(profile, {
     maxStringBytes: limits.maxProfileSymbolValueLengthBytes,
-    spyName: labelValue(labels, "pyroscope_spy"),
+    language: sender?.language,
     demangle,
   });
   return { timeNanos, durationNanos, truncatedStacks, ...normalized };

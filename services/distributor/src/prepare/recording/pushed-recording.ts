@@ -1,5 +1,6 @@
 import type { RecordingFormat } from "@hearth/formats/table";
 import { SESSION_LABEL, type Label } from "@hearth/labels";
+import { SPY_LABEL } from "@hearth/labels/senders";
 
 /** A file that was sent to `/ingest` and is not known to be pprof. It may hold many profiles. */
 export interface PushedRecording {
@@ -50,6 +51,6 @@ export function seriesLabels(
   const labels = new Map([...defaults, ...own].map(({ name, value }) => [name, value]));
   if (!labels.get("service_name")) labels.set("service_name", service);
   labels.set("__delta__", "false");
-  labels.set("pyroscope_spy", spyName);
+  labels.set(SPY_LABEL, spyName);
   return Array.from(labels, ([name, value]) => ({ name, value })).filter(({ value }) => value !== "");
 }

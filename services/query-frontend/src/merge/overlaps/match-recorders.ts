@@ -14,6 +14,7 @@ import {
   NAMESPACE_LABELS,
   POD_LABELS,
 } from "@hearth/labels/identity";
+import { LANGUAGES, SENDER_LABELS, senderOfLabels } from "@hearth/labels/senders";
 
 /** A group of series from one profiler, with its CPU time and its recorded periods (`runs`). */
 export interface Recorder extends Recording {
@@ -26,23 +27,13 @@ export interface Recorder extends Recording {
 /** These labels tell where the eBPF profiler has found a process, in order of preference. */
 export const WHERE_LABELS = [...new Set(["k8s.pod.name", ...POD_LABELS, "host.name"])];
 const EXECUTABLE_LABELS = ["process.executable.name", "process.executable.path"];
-const SDK_LABELS = ["pyroscope_spy", "otel.scope.name", "otel_scope_name"];
 const PLACE_LABELS = ["service_name", ...NAMESPACE_LABELS, ...CONTAINER_LABELS];
 /** The labels by which the eBPF recordings and the preferred ones must be grouped. */
 export const OVERLAP_GROUPS = {
   ebpf: [...PLACE_LABELS, ...WHERE_LABELS, ...EXECUTABLE_LABELS],
-  preferred: [...PLACE_LABELS, ...INSTANCE_LABELS, ...SDK_LABELS],
+  preferred: [...PLACE_LABELS, ...INSTANCE_LABELS, ...SENDER_LABELS],
 } as const;
 
-/** Each pattern matches the executables of a runtime, and the names that its SDKs use. */
-const RUNTIMES = [
-  /\bjava/u,
-  /\bnode/u,
-  /\b(?:python|pyspy|uwsgi)/u,
-  /\b(?:ruby|rbspy)/u,
-  /\bphp/u,
-  /\bdotnet/u,
-];
 /**
  * A program is no match if eBPF saw it use over this many times a source's CPU time. Hiding it
  * would lose CPU time that nothing else has recorded.
@@ -177,9 +168,13 @@ function duplicatedBy(
 
 function penaltyOf({ labels }: Recorder, source: Recorder): number {
   const executable = firstValue(labels, EXECUTABLE_LABELS);
-  const sdk = SDK_LABELS.map((name) => source.labels[name] ?? "").join(" ");
+  const sender = senderOfLabels((name) => source.labels[name]);
   const isOther =
-    /spy|pyroscope/u.test(sdk) && RUNTIMES.some((each) => each.test(sdk) !== each.test(executable));
+    sender !== undefined &&
+    Object.entries(LANGUAGES).some(
+      ([language, { executable: pattern }]) =>
+        pattern && pattern.test(executable) !== (language === sender.language),
+    );
   return (
     (isOther ? PENALTIES.otherRuntime : 1) * (source.serviceName === executable ? 1 : PENALTIES.otherName)
   );

@@ -67,7 +67,7 @@ function cellsOf(sender: Sender): string[] {
   ];
   const frames = [
     markerFrames && `Markers are removed: \`${markerFrames.source}\`.`,
-    idleFrame && `Samples of \`${idleFrame}\` are left out.`,
+    idleFrame && `Samples of \`${idleFrame}\` have no CPU time.`,
     sender.prefixesFiles && PREFIXES[sender.prefixesFiles],
   ];
   const numbers = [
@@ -80,7 +80,10 @@ function cellsOf(sender: Sender): string[] {
   return [
     sender.title,
     signs.filter(Boolean).join(", or "),
-    STAMPS[sender.stampsEnd ?? "start"],
+    STAMPS[sender.stampsEnd ?? "start"] +
+      (sender.defaultIntervalMs
+        ? `. Without a duration, it is dated back by ${sender.defaultIntervalMs / 1000} s`
+        : ""),
     frames.filter(Boolean).join(" "),
     numbers.filter(Boolean).join(" "),
   ];

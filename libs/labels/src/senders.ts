@@ -43,12 +43,17 @@ export interface Sender {
    * - `always`: all but pure snapshots.
    */
   readonly stampsEnd?: "until" | "totals" | "always";
+  /**
+   * Its default upload interval. A profile that is stamped with its end but states no duration is
+   * dated back by this much.
+   */
+  readonly defaultIntervalMs?: number;
   /** Whether its last upload rounds `until` down, so that only the timestamp is the true end. */
   readonly roundsLastUntil?: boolean;
 
   /** Matches the frames that are no functions. They are removed from their stacks. */
   readonly markerFrames?: RegExp;
-  /** The frame that stands for waiting. Its samples are no CPU time, and are left out. */
+  /** The frame that stands for waiting. Its samples are counted, but have no CPU time. */
   readonly idleFrame?: string;
   /** Whether it takes no samples while the program waits, so that a wait is a gap between two. */
   readonly pausesWhenIdle?: boolean;
@@ -134,9 +139,10 @@ const TABLE = {
     scope: "alloy/pyroscope.scrape",
     otherSign: "`instance` and `__delta__=false` in a Push that names no sender",
     stampsEnd: "totals",
+    defaultIntervalMs: 15_000,
     notes: [
       "CPU time is recorded for a second less than the scrape interval, or for `delta_profiling_duration`. The rest counts as idle.",
-      "godeltaprof's profiles state no duration, and the first has everything since the program started.",
+      "godeltaprof's profiles state no duration, so a longer `scrape_interval` draws them late. The first one has everything since the program started.",
     ],
   },
   alloyJava: {
@@ -149,7 +155,8 @@ const TABLE = {
     title: "Alloy's `pyroscope.ebpf`",
     scope: "alloy/pyroscope.ebpf",
     stampsEnd: "always",
-    notes: ["Its profiles state no duration."],
+    defaultIntervalMs: 15_000,
+    notes: ["Its profiles state no duration, so a longer `collect_interval` draws them late."],
   },
   // Its scope is named after its Go module, or after the Collector that contains it.
   otelEbpf: { title: "OpenTelemetry's eBPF profiler", scope: "ebpf-profiler" },
@@ -172,7 +179,7 @@ const TABLE = {
     title: "Bun",
     otherSign: "a `.cpuprofile` with Unix times, and without `(program)` and `(idle)`",
     pausesWhenIdle: true,
-    notes: ["A file has one thread."],
+    notes: ["A file has one thread. `--heap-prof` writes a heap snapshot, which Hearth cannot read."],
   },
   pySpy: {
     title: "py-spy",
@@ -182,6 +189,7 @@ const TABLE = {
     cpuIncludesWaiting: true,
     notes: [
       "The length of a file is the sampled time of its busiest thread, so a chart shows the right area in too short a time. `from` and `until` correct that.",
+      "Its folded stacks state no length at all.",
       "With `--idle`, end the service's name with `.wall`.",
     ],
   },
@@ -192,7 +200,11 @@ const TABLE = {
     markerFrames: /^tid:\d+$/u,
     sampleRateHz: 1000,
     cpuIncludesWaiting: true,
-    notes: ["Record with `--mode cpu`, or end the service's name with `.wall`."],
+    notes: [
+      "Record with `--mode cpu`, or end the service's name with `.wall`.",
+      "Stacks that it fails to read are missing. It prints their share of all samples as its error rate.",
+      "A file states no length, so send `from` and `until`.",
+    ],
   },
   memray: {
     title: "memray",

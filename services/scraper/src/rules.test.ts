@@ -102,6 +102,32 @@ describe("deltas", () => {
     ]);
   });
 
+  it("from godeltaprof are dated back, and are not subtracted again", () => {
+    const body = new Uint8Array(buildPprof({ sampleTypes: MEMORY, ...allocating({ a: 10 }) }));
+    let previous: TimedBaseline | undefined;
+    const results = [1, 2, 3].map((round) => {
+      const timeMs = round * 60_000;
+      const result = prepareScrape({
+        ...TASK,
+        valueKind: "deltas",
+        intervalMs: 60_000,
+        timeMs,
+        body,
+        previous,
+      });
+      if (result.type === "rejected") throw new Error(result.problem.message);
+      previous = result.baseline;
+      const { timeNanos, durationNanos } = decodePprof(gunzipSync(result.profile!));
+      return [Number(timeNanos) / 1e9, Number(durationNanos) / 1e9, totalsOf(result.profile!)];
+    });
+    // The first response has everything since the program started.
+    expect(results).toEqual([
+      [0, 60, {}],
+      [60, 60, { "alloc_space a": 10n }],
+      [120, 60, { "alloc_space a": 10n }],
+    ]);
+  });
+
   const before = allocating({ a: 10, b: 10, c: 10, d: 10 });
   it.each([
     { name: "the total falls", now: allocating({ a: 1, b: 11, c: 11, d: 11 }), outcome: "restart" },

@@ -29,7 +29,7 @@ describe("a profile from Alloy", () => {
     { name: "locks", types: LOCKS, labels: { ...SCRAPED, ...DELTA }, seconds: 15, want: [-15, 15] },
     { name: "allocations without a scope", types: MEMORY, labels: DELTA, seconds: 60, want: [-60, 60] },
     { name: "locks requested with seconds", types: LOCKS, labels: SCRAPED, seconds: 14, want: [-14, 14] },
-    { name: "godeltaprof", types: MEMORY, labels: SCRAPED, seconds: 0, want: [0, 0] },
+    { name: "godeltaprof", types: MEMORY, labels: SCRAPED, seconds: 0, want: [-15, 0] },
     { name: "CPU time", types: ["samples", "cpu"], labels: SCRAPED, seconds: 14, want: [0, 14] },
     { name: "goroutines", types: ["goroutine"], labels: SCRAPED, seconds: 0, want: [0, 0] },
     {
@@ -39,7 +39,7 @@ describe("a profile from Alloy", () => {
       seconds: 60,
       want: [0, 60],
     },
-    { name: "eBPF", types: ["cpu"], labels: scope("ebpf"), seconds: 0, want: [0, 0] },
+    { name: "eBPF", types: ["cpu"], labels: scope("ebpf"), seconds: 0, want: [-15, 0] },
   ])("covers the right time: $name", ({ types, seconds, labels, want }) => {
     expect(covered(types, seconds, labels)).toEqual(want);
   });

@@ -54,8 +54,11 @@ export function coveredTime(own: CoveredTime, context: TimeContext): CoveredTime
     rule === "always" ||
     (rule === "totals" && metricTypes.includes("total")) ||
     (rule === "until" && window !== undefined && isNearEnd(timeNanos, window));
-  if (durationNanos <= 0n) return window && (isEnd || timeNanos === window.timeNanos) ? window : stated;
-  return isEnd && hasTime ? { timeNanos: startOf(stated, limits), durationNanos } : stated;
+  if (durationNanos <= 0n && window && (isEnd || timeNanos === window.timeNanos)) return window;
+  if (!isEnd || !hasTime) return stated;
+  const lengthNanos =
+    durationNanos > 0n ? durationNanos : BigInt(sender?.defaultIntervalMs ?? 0) * 1_000_000n;
+  return { timeNanos: startOf({ timeNanos, durationNanos: lengthNanos }, limits), durationNanos };
 }
 
 /**

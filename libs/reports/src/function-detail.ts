@@ -128,8 +128,8 @@ async function linesOf(source: Source, name: string, limit: number): Promise<Sec
   const rows = lines.slice(0, limit).map((line) => {
     const [callee] = line.callees;
     const share = line.total / newest.functionTotal;
-    const work =
-      callee && callee.total >= line.self ? text`calls ${code(callee.name)}` : "the function itself";
+    const itself = line.line > 0 ? `line ${line.line} itself` : "the function itself";
+    const work = callee && callee.total >= line.self ? text`calls ${code(callee.name)}` : itself;
     return { cells: [formatShare(share), source.format(line.total), location(line), work], share };
   });
   const scope = text`The lines of ${value(shortVersion(newest.version))}, the newest of ${plural(versionCount, "version")}:`;

@@ -4,6 +4,7 @@ import { isTrampoline } from "@hearth/symbols";
 import type { Aggregate, LineTree } from "../aggregates/aggregated-profile.ts";
 import { compareText } from "../compare-text.ts";
 import { functionIdentity, sourceFileOf } from "../names/function-identity.ts";
+import { sourceLineOf } from "../names/script-frame.ts";
 import type { LabeledUsage } from "../usage/usage.ts";
 import { childLinks, outermostCalls } from "../weighted-call-tree.ts";
 
@@ -158,12 +159,15 @@ function indexLines(tree: LineTree, functionName: string): LineIndex {
   const sources = names.map((text, i) =>
     text === functionName || identities[i] === functionName ? sourceFileOf(text, files[i]!) : undefined,
   );
+  // Folded stacks have their lines only in their names.
+  const namedLines = names.map((text, i) => (sources[i] === undefined ? 0 : (sourceLineOf(text)?.line ?? 0)));
   const lines = new Numbering<SourceLine>();
   const calls = new Numbering<LineIndex["calls"][number]>();
   const [newLine, newCall] = [new Uint32Array(parent.length), new Uint32Array(parent.length)];
   const selfLine = new Uint32Array(parent.length);
   for (let node = 1; node < parent.length; node++) {
-    const [file, line, caller] = [sources[name[node]!], tree.line[node]!, selfLine[parent[node]!]!];
+    const [file, caller] = [sources[name[node]!], selfLine[parent[node]!]!];
+    const line = tree.line[node]! || namedLines[name[node]!]!;
     if (file !== undefined)
       selfLine[node] = newLine[node] = lines.numberOf(`${line} ${file}`, { file, line });
     if (file === undefined && isSkipped[name[node]!]) selfLine[node] = caller;

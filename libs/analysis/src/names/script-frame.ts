@@ -26,14 +26,43 @@ const SCRIPT_FILE = new RegExp(String.raw`${EXTENSION}$|^node:|^<(?!autogenerate
  * Splits the name of a frame into file and function, and drops its line. Returns undefined for
  * other languages.
  *
- * @param file - the file that the profile stores apart from the name. A file in the name wins.
+ * @param file - the file that the profile stores apart from the name.
+ *   A file in the name wins, unless it is the end of a dependency's path.
  */
 export function splitScriptFrame(name: string, file: string): ScriptFrame | undefined {
   const frame = split(name);
-  if (frame || file === "") return frame;
+  if (file === "") return frame;
+  if (frame) return isShortened(frame.file, file) ? { file, name: frame.name } : frame;
   // A launcher such as `/usr/bin/gunicorn` has no extension.
   const isScript = SCRIPT_FILE.test(file) || (/\/bin\/[\w-]+$/u.test(file) && /^<[^:]*>$/u.test(name));
   return isScript ? { file, name } : undefined;
+}
+
+/** Longer names are not examined, which bounds the time spent on matching. */
+const MAX_LENGTH = 600;
+/** The line ends the name, or follows the file as in `app.py:12 - load`. */
+const LINE_NUMBER = /:(\d{1,9})(?: - |(?::\d{1,9})?\)?(?:_\[\w\])?$)/u;
+/** Java's profilers name no file, or only its last part: `shop/Cart.total:12`. */
+const JAVA_METHOD = /^[\w$/]+(?:\.[\w$/<>]+)+(?::\d|\(\w+\.(?:java|kt|scala):\d)/u;
+
+/**
+ * Finds the file and the line in the name of a frame, such as `load (app.py:12)`. The file is empty
+ * for Java. Returns undefined if the name has no line.
+ */
+export function sourceLineOf(name: string): { readonly file: string; readonly line: number } | undefined {
+  const line = name.length <= MAX_LENGTH ? LINE_NUMBER.exec(name)?.[1] : undefined;
+  if (line === undefined || /[\r\u2028\u2029\n]/u.test(name)) return undefined;
+  const file = split(name)?.file ?? (JAVA_METHOD.test(name) ? "" : undefined);
+  return file === undefined ? undefined : { file, line: Number(line) };
+}
+
+/** With `shortenPaths`, the Node.js SDK cuts off the folder that shows a file to be a dependency. */
+function isShortened(inName: string, file: string): boolean {
+  const [path, end] = [file.replaceAll("\\", "/"), inName.replaceAll("\\", "/")];
+  return (
+    path.endsWith(end) &&
+    /(?:^|\/)(?:node_modules|(?:site|dist)-packages)\//u.test(path.slice(0, -end.length))
+  );
 }
 
 function split(text: string): ScriptFrame | undefined {

@@ -1,5 +1,6 @@
 import type { GoldenResponse } from "./golden-case.ts";
 import { withJoinedCallees } from "./joined-callees.ts";
+import { withSpeedscopeSources } from "./speedscope-sources.ts";
 
 /** A deliberate difference between Hearth's response and the response recorded from Pyroscope. */
 export interface Difference {
@@ -25,4 +26,14 @@ export const differences: Readonly<Record<string, Difference>> = {
     reason: "call sites keep their line, even if they are the leaf of another stack",
     better: withJoinedCallees("query-go-pgo-real", { id: "keep-5", from: "whole", scale: 1n }),
   },
+  ...speedscopeSources("formats-speedscope-evented", ["pprof-process_cpu-cpu", "pprof-wall-wall"]),
+  ...speedscopeSources("formats-speedscope-sampled", ["pprof-memory-inuse_space", "pprof-process_cpu-cpu"]),
+  ...speedscopeSources("formats-speedscope-several", ["pprof-memory-samples", "pprof-wall-wall"]),
 };
+
+function speedscopeSources(name: string, ids: readonly string[]): Record<string, Difference> {
+  const reason = "speedscope's frames keep their file and line, which tell functions of one name apart";
+  return Object.fromEntries(
+    ids.map((id) => [`${name}/${id}`, { reason, better: withSpeedscopeSources(name, id) }]),
+  );
+}

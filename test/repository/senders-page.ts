@@ -20,8 +20,9 @@ they come, and their timestamp is taken as their start.
   \`-querier.series-as-pyroscope=true\`.
 - Alloy's \`pyroscope.receive_http\` passes requests on as they are, so the SDK remains their sender.
 
-[Profile types](../concepts/profile-types.md#how-exact-the-numbers-are) has measurements of how exact
-the numbers are. \`npm run generate -- senders\` writes this page from \`libs/labels/src/senders.ts\`.
+[Profile types](../concepts/profile-types.md#how-exact-the-numbers-are) has measurements of how
+exact the numbers are. \`npm run generate -- senders\` writes this page from
+\`libs/labels/src/senders.ts\`.
 `;
 
 const STAMPS = {

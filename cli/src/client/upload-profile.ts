@@ -14,6 +14,8 @@ export interface UploadTarget {
   readonly sampleRateHz?: number | undefined;
   /** Replaces the time that a file states. */
   readonly timeMs?: number | undefined;
+  /** Whether `timeMs` is the end of the recording. Otherwise, it is its start. */
+  readonly isEndTime?: boolean;
 }
 
 export function labelOption(): Option {
@@ -43,16 +45,19 @@ export async function uploadProfile(
 ): Promise<string[]> {
   const { name, format, sampleRateHz, timeMs } = target;
   const { detected, content } = await inspect(file);
-  const from =
+  const timeNanos =
     timeMs === undefined && detected === "jfr"
       ? undefined
       : uploadNanos(timeMs ?? systemClock.nowMs(), detected);
-  const query = new URLSearchParams({ name, ...(format && { format }), ...(from && { from: String(from) }) });
+  const query = new URLSearchParams({ name, ...(format && { format }) });
+  // A file without a date has just been recorded. For pprof, the server reads only `from`.
+  const isEnd = detected !== "pprof" && (timeMs === undefined || target.isEndTime === true);
+  if (timeNanos !== undefined) query.set(isEnd ? "until" : "from", String(timeNanos));
   if (sampleRateHz !== undefined) query.set("sampleRate", String(sampleRateHz));
   // The server prefers the time inside a pprof file to `from`. We override it by appending the
   // field again: of two values for a field, protobuf takes the last.
   const timeField = (): Uint8Array<ArrayBuffer> =>
-    toBinary(ProfileSchema, create(ProfileSchema, { timeNanos: from! }));
+    toBinary(ProfileSchema, create(ProfileSchema, { timeNanos: timeNanos! }));
   const body = detected === "pprof" && timeMs !== undefined ? new Blob([content, timeField()]) : file;
   const send = () => api.post(`ingest?${query.toString()}`, body, signal);
   const response = await retry(send, RETRIES, { clock: systemClock, random: systemRandom }, signal);

@@ -48,6 +48,7 @@ export const run = defineCommand<Flags>({
       format: flags.inputFormat,
       sampleRateHz: flags.sampleRate,
       timeMs,
+      isEndTime: time === "now",
     };
     const found = await Promise.all(names.map((name) => findFiles(name, pathOf(name))));
     const missing = names.find((_, index) => !found[index]);

@@ -1,8 +1,9 @@
 import { chooseFormat, withFormatHint, type FormatHints } from "./detect/choose-format.ts";
 import { FORMATS, type FileFormat, type RecordingFormat } from "./formats.ts";
 import { FormatError } from "./parsed/format-error.ts";
-import type { LabelSet, ParsedProfile, ProfileKind, Warn } from "./parsed/parsed-profile.ts";
+import type { LabelSet, ParsedProfile, ProfileKind } from "./parsed/parsed-profile.ts";
 import { splitByTime } from "./parsed/samples-builder.ts";
+import { withoutMarkers } from "./parsed/sender-frames.ts";
 import { toPprof } from "./parsed/to-pprof.ts";
 import { parseRecording, type RecordingOptions } from "./parsers/parsers.ts";
 
@@ -23,8 +24,6 @@ export interface ReadOptions extends FormatHints, Pick<RecordingOptions, "fillLa
   readonly maxPartBytes?: number;
   /** A converted profile is split by time into parts with at most this many samples. */
   readonly maxPartSamples?: number;
-  /** Called for each defect that does not prevent reading the rest of the file. */
-  readonly warn?: Warn;
 }
 
 export interface UploadInfo {
@@ -83,7 +82,7 @@ function* convert(
 ): Generator<ProfilePart> {
   const { upload, maxPartBytes = DEFAULT_PART_BYTES, maxPartSamples = Infinity } = options;
   try {
-    for (const profile of parse(format, content, options)) {
+    for (const profile of withoutMarkers(parse(format, content, options))) {
       const { kind, labels, clockReading } = profile;
       for (const period of splitByTime(profile, maxPartSamples))
         for (const pprof of toPprof(upload?.retime?.(period) ?? period, maxPartBytes))

@@ -1,9 +1,11 @@
 /** Compares what `/ingest` stores with what real profilers report about their own recordings. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
+import { exactToBigInt } from "@hearth/columns";
+import { labelValue } from "@hearth/labels";
 import { describe, expect, it } from "@jest/globals";
 
-import { rowView } from "../test/prepare/prepared-view.ts";
+import { stackOf } from "../test/prepare/prepared-view.ts";
 import { NOW_MS, testBench, type TestBench } from "../test/support/fakes.ts";
 import { upload } from "../test/support/upload.ts";
 
@@ -67,7 +69,8 @@ describe("the response says which unit was assumed", () => {
   it.each([
     { query: "name=app", body: /CPU time at 100 Hz.*sampleRate.*\.inuse_space/ },
     { query: "name=app.wall", body: /wall time at 100 Hz/ },
-    { query: "until=now", header: /CPU time at 100 Hz/ },
+    { query: "until=now", body: /CPU time at 100 Hz/ },
+    { query: "from=now-10s&until=now", header: /CPU time at 100 Hz/ },
     { query: "sampleRate=100" },
     { query: "name=app.inuse_space" },
     { query: "name=austin", file: "# austin: 3.7.0\nmain;work 3\n" },
@@ -92,9 +95,12 @@ function stored({ writer }: TestBench): SelfValues {
   const values: SelfValues = {};
   const distinct = new Map(writer.columns.map((columns) => [columns.rows.profileId.join(), columns]));
   for (const columns of distinct.values()) {
-    const { profileType: type, samples } = rowView(columns, 0);
-    for (const [stack, value] of Object.entries(samples))
-      add(values, { type, name: stack.split(";")[0]! }, Number(value));
+    const { series, samples, symbols } = columns;
+    const type = labelValue(series[0]!.labels, "__profile_type__");
+    for (let at = 0; at < columns.rows.firstSample[1]!; at++) {
+      const name = stackOf(symbols, samples.stacktrace[at]!).split(";")[0]!;
+      add(values, { type, name }, Number(exactToBigInt(samples.value, at)));
+    }
   }
   return values;
 }

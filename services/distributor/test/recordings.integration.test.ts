@@ -265,7 +265,7 @@ describe("a recording", () => {
       name: "a chunk is too old",
       sent: { body: writeJfr(chunk(1), chunk(7200)) },
       status: 400,
-      message: /reject_older_than.*from=now/,
+      message: /reject_older_than.*until=now/,
     },
     {
       name: "it is too large when decompressed",

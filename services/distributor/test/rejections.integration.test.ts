@@ -127,7 +127,7 @@ const CASES: readonly Case[] = [
   {
     name: "truncated gzip",
     reason: "malformed_profile",
-    remedy: /^send the complete file, as bytes$/,
+    remedy: /^send the complete file, as bytes \(with curl: --data-binary\)$/,
     only: ["ingest"],
     change: { body: gzipSync("profile").subarray(0, 20) },
   },

@@ -7,11 +7,13 @@ import {
   type RecordingFormat,
 } from "../formats.ts";
 import { FormatError } from "../parsed/format-error.ts";
+import type { Warn } from "../parsed/parsed-profile.ts";
 import { shapeOf, type TextShape } from "../parsers/folded/text-shape.ts";
 import { parserOf, RECORDING_FORMATS } from "../parsers/parsers.ts";
 import { recognizeForeignFormat, type ForeignFormat } from "../pprof/foreign-format.ts";
 import { toHex, toUtf8 } from "../reading/text.ts";
 import { detectFormat, otherToolsFormat } from "./detect-format.ts";
+import { findJoinedLines, KEEP_LINES } from "./joined-lines.ts";
 
 export interface FormatHints {
   /** The format that the user named. */
@@ -22,6 +24,8 @@ export interface FormatHints {
   readonly fallback?: FileFormat | undefined;
   /** What the user types before a format's name, for the advice in errors. By default, `format=`. */
   readonly formatOption?: string | undefined;
+  /** Called for each defect that does not prevent reading the rest of the file. */
+  readonly warn?: Warn;
 }
 
 const INGEST_PARAMETER = "format=";
@@ -69,7 +73,7 @@ function describeShape(shape: TextShape, choose: HowToSelect): ForeignFormat | u
  */
 export function chooseFormat(
   bytes: Uint8Array,
-  { stated, fileName, fallback, formatOption = INGEST_PARAMETER }: FormatHints = {},
+  { stated, fileName, fallback, formatOption = INGEST_PARAMETER, warn }: FormatHints = {},
 ): FileFormat {
   const format = stated ?? detectFormat(bytes) ?? formatByExtension(bytes, fileName ?? "") ?? fallback;
   if (format === undefined) {
@@ -77,7 +81,18 @@ export function chooseFormat(
     throw new FormatError(`unknown format: the file looks like ${name}`, remedy);
   }
   if (format === "folded" || format === "lines") rejectOtherFormats(bytes, format, formatOption);
+  if (format !== "pprof" && parserOf(format).isLineBased === true) checkLineBreaks(bytes, format, warn);
   return format;
+}
+
+function checkLineBreaks(bytes: Uint8Array, format: RecordingFormat, warn: Warn | undefined): void {
+  const joined = findJoinedLines(bytes, format !== "lines");
+  if (joined === "certain") throw new FormatError(`${format}: the file has lost its line breaks`, KEEP_LINES);
+  if (joined === "likely")
+    warn?.(
+      `${format}: the file was read as one stack, but may have lost its line breaks; ${KEEP_LINES}`,
+      "loss",
+    );
 }
 
 /**
@@ -136,7 +151,13 @@ function describe(bytes: Uint8Array, choose: HowToSelect): ForeignFormat {
   const foreign = recognizeForeignFormat(text);
   const shape = shapeOf(text);
   if (foreign?.kind === "json") return { ...foreign, remedy: SUPPORTED };
-  const known = otherToolsFormat(text) ?? describeShape(shape, choose);
+  const joined = findJoinedLines(text);
+  const isJoined = joined === "certain" || (joined === "likely" && shape === "numbered-lines");
+  const known =
+    otherToolsFormat(text) ??
+    (isJoined
+      ? { name: "text that has lost its line breaks", remedy: KEEP_LINES }
+      : describeShape(shape, choose));
   if (known !== undefined) return known;
   if (foreign !== undefined) return foreign.isGeneric === true ? { ...foreign, remedy: SUPPORTED } : foreign;
   const undetectable = RECORDING_FORMATS.filter(
@@ -144,6 +165,6 @@ function describe(bytes: Uint8Array, choose: HowToSelect): ForeignFormat {
   );
   return {
     name: `binary data that starts with 0x${toHex(bytes.subarray(0, MAX_QUOTED_BYTES))}`,
-    remedy: `check that it is complete, and ${SUPPORTED}; for the formats ${undetectable.join(" and ")}, ${undetectable.map(choose).join(" or ")}`,
+    remedy: `check that it is complete (with curl: --data-binary), and ${SUPPORTED}; for the formats ${undetectable.join(" and ")}, ${undetectable.map(choose).join(" or ")}`,
   };
 }

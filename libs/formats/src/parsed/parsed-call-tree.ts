@@ -1,3 +1,4 @@
+import { sourceLineOf } from "@hearth/analysis/script-frame";
 import { PairInterner, PrefixTree, stringAt, StringInterner } from "@hearth/symbols";
 import { MAX_TABLE_ENTRIES, tooMany } from "./format-error.ts";
 
@@ -41,6 +42,20 @@ export class ParsedCallTree {
   frame(name: number, filename = 0, line = 0): number {
     if (this.frames.count >= MAX_TABLE_ENTRIES) throw tooMany("distinct frames");
     return this.frames.intern(this.functions.intern(name, filename), line);
+  }
+
+  /**
+   * Returns the frame for a name that may start with its file and end with its line, as
+   * `app.py:load:12` does. The name stays whole. Other spellings, such as py-spy's, are stored
+   * without a line, as in Pyroscope, and our analyses read it from the name.
+   */
+  namedFrame(name: string): number {
+    const { strings } = this;
+    const { file = "", line = 0 } = sourceLineOf(name) ?? {};
+    const id = strings.internString(name);
+    return file !== "" && name.startsWith(`${file}:`) && name.endsWith(`:${line}`)
+      ? this.frame(id, strings.internString(file), line)
+      : this.frame(id);
   }
 
   /** Returns the frame for an address. Its name is the address in hexadecimal. */

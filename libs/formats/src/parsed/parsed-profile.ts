@@ -1,3 +1,4 @@
+import type { Sender } from "@hearth/labels/senders";
 import type { ParsedCallTree } from "./parsed-call-tree.ts";
 
 /** A profile that was read from a file. One file may contain several. */
@@ -7,7 +8,12 @@ export interface ParsedProfile {
   readonly labels: LabelSet;
   /** The start time, if the file records wall-clock time. */
   readonly startUnixNanos?: bigint;
+  /** The length of the recording. It is 0 or absent if the file does not state it. */
   readonly durationNanos?: number;
+  /** The time at which the last profile of the file ends, if the file records wall-clock time. */
+  readonly fileEndUnixNanos?: bigint;
+  /** The tool that wrote the file, if we recognize it. */
+  readonly sender?: Sender | undefined;
   /**
    * A precise reading of the profiler's clock, if the file has one. It tells apart the recordings
    * of two processes with equal samples, so that the second is not taken for a retry.

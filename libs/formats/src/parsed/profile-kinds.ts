@@ -47,8 +47,8 @@ export function splitKindSuffix(name: string): { service: string; suffix?: strin
 }
 
 /** Returns the kind of profile that the sender describes. The default is CPU time at 100 Hz. */
-export function kindOf(stated: StatedKind): ProfileKind {
-  const { suffix = "cpu", sampleRateHz = DEFAULT_SAMPLE_RATE_HZ } = stated;
+export function kindOf(stated: StatedKind, defaultRateHz = DEFAULT_SAMPLE_RATE_HZ): ProfileKind {
+  const { suffix = "cpu", sampleRateHz = defaultRateHz } = stated;
   const [name = "", type = "", unit = ""] = TYPE_OF_SUFFIX.get(suffix)!.split(":");
   const measured = name === "process_cpu" ? "cpu" : name;
   const known = knownSampleType(measured);
@@ -59,20 +59,20 @@ export function kindOf(stated: StatedKind): ProfileKind {
     sampleTypes: [{ type: measured, unit: known.unit, scale: period }],
     periodType: { type: "cpu", unit: "nanoseconds" },
     period,
-    ...(stated.sampleRateHz === undefined && { assumption: samplingAssumption(measured) }),
+    ...(stated.sampleRateHz === undefined && { assumption: samplingAssumption(measured, sampleRateHz) }),
   };
 }
 
-function samplingAssumption(measured: string): string {
+function samplingAssumption(measured: string, rateHz: number): string {
   return (
     `the file states no unit, so its values were assumed to be samples of ${measured === "cpu" ? "CPU" : measured} time ` +
-    `at ${DEFAULT_SAMPLE_RATE_HZ} Hz; state the rate with sampleRate (on the command line: --sample-rate), or end the ` +
+    `at ${rateHz} Hz; state the rate with sampleRate (on the command line: --sample-rate), or end the ` +
     "service's name with a suffix such as .inuse_space, .alloc_space or .alloc_objects"
   );
 }
 
 /** Options for formats that do not say what they measure. */
-export type OptionsWithKind = ParseOptions & { readonly kind: ProfileKind };
+export type OptionsWithKind = ParseOptions & StatedKind & { readonly kind: ProfileKind };
 
 /** The maximum number of profiles in one file. */
 export const MAX_PROFILES = 1000;

@@ -60,19 +60,24 @@ export class SamplesBuilder {
 
 /**
  * Splits a profile into consecutive periods of at most `maxSamples` samples each. Within a period,
- * samples that differ only in their time are summed. If the samples have no times, all parts start
- * at the same time. The parts always add up to the original.
+ * samples that differ only in their time are summed. If the samples have no times, all parts cover
+ * the whole time. The parts always add up to the original.
  */
 export function* splitByTime(profile: ParsedProfile, maxSamples: number): Generator<ParsedProfile> {
   const { count, stack, labelSet, offsetMs, values } = profile.samples;
   let part = new SamplesBuilder(values.length, Math.min(count, maxSamples));
   let startMs = 0;
   // Parsers round times to a few distinct values, so one pass per value is cheaper than sorting.
-  for (const timeMs of Uint32Array.from(new Set(offsetMs)).sort()) {
+  const timesMs = Uint32Array.from(new Set(offsetMs)).sort();
+  const { durationNanos = 0 } = profile;
+  for (const [place, timeMs] of timesMs.entries()) {
     for (let index = 0; index < count; index++) {
       if (offsetMs[index] !== timeMs) continue;
       if (part.count === maxSamples) {
-        yield periodOf(profile, part, { startNanos: startMs * 1e6, endNanos: timeMs * 1e6 });
+        // A part whose samples all have the same time lasts until the next time.
+        const endMs = timeMs > startMs ? timeMs : timesMs[place + 1];
+        const endNanos = endMs === undefined ? durationNanos : endMs * 1e6;
+        yield periodOf(profile, part, { startNanos: startMs * 1e6, endNanos });
         part = new SamplesBuilder(values.length, maxSamples);
         startMs = timeMs;
       }
@@ -80,8 +85,7 @@ export function* splitByTime(profile: ParsedProfile, maxSamples: number): Genera
       for (let type = 0; type < values.length; type++) part.add(sample, values[type]![index]!, type);
     }
   }
-  if (part.count > 0)
-    yield periodOf(profile, part, { startNanos: startMs * 1e6, endNanos: profile.durationNanos ?? 0 });
+  if (part.count > 0) yield periodOf(profile, part, { startNanos: startMs * 1e6, endNanos: durationNanos });
 }
 
 function periodOf(

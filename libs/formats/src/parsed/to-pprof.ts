@@ -16,7 +16,8 @@ type EncodedLabel = Record<"name" | "value", number>;
 
 /**
  * Encodes a profile as uncompressed pprof, with values converted to their units and rounded. If the
- * result would exceed `maxSizeBytes`, the samples are spread over several pprof profiles. A result
+ * result would exceed `maxSizeBytes`, the samples are spread over several pprof profiles, which
+ * all cover the same time. A result
  * is larger than the limit only if it contains a single sample.
  *
  * @throws {FormatError} if a value does not fit in 64 bits.
@@ -28,8 +29,7 @@ export function* toPprof(profile: ParsedProfile, maxSizeBytes = Infinity): Gener
     writer.addSample(sample);
     if (writer.out.sizeBytes <= maxSizeBytes || sample === 0) continue;
     yield writer.out.finish().subarray(0, fittingBytes);
-    // Merging profiles adds up their durations, so only the first part has one.
-    writer = new PprofWriter({ ...profile, durationNanos: 0 });
+    writer = new PprofWriter(profile);
     writer.addSample(sample);
   }
   yield writer.out.finish();

@@ -1,3 +1,4 @@
+import { senderOfFile, type Sender } from "@hearth/labels/senders";
 import { ParsedCallTree, ROOT } from "../parsed/parsed-call-tree.ts";
 import type { ParsedProfile, ProfileKind } from "../parsed/parsed-profile.ts";
 import {
@@ -43,14 +44,19 @@ export function parseSpeedscope(bytes: Uint8Array, options: SpeedscopeOptions): 
   reader.defects.report(options);
 
   const groups = [...reader.groups.values()];
-  const file = {
+  const sender = senderOfFile({
     exporter: typeof exporter === "string" ? exporter : "",
-    units: groups.map(({ unit }) => unit),
-  };
+    frames: reader.tree.namesOf(reader.lastStack),
+  });
+  const file = { measures: sender?.measures, units: groups.map(({ unit }) => unit) };
+  // The profiles of a file are usually the threads of one process, which share a clock.
+  const durationNanos = reader.endNanos > reader.startNanos ? reader.endNanos - reader.startNanos : 0;
   return withoutEmpty(
     groups.map((group) => ({
       kind: chooseKind(group, file, options),
       labels: group.name === "" ? [] : [{ name: "profile_name", value: group.name }],
+      durationNanos,
+      sender,
       tree: reader.tree,
       samples: group.samples.build(),
     })),
@@ -61,24 +67,54 @@ class ProfileReader {
   readonly tree = new ParsedCallTree();
   readonly groups = new Map<string, Group>();
   readonly defects = new Defects({ format: "speedscope", positionName: "profile" });
+  /** The stack that has most recently been given a value. */
+  lastStack = ROOT;
+  /** The time that the profiles with a unit of time cover together, on the file's own clock. */
+  startNanos = Infinity;
+  endNanos = -Infinity;
   readonly #frames: readonly number[];
 
   constructor({ frames }: JsonObject) {
     this.#frames = json.array(frames ?? [], "shared.frames").map((frame, index) => {
       const path = `shared.frames[${index}]`;
-      const { name } = json.object(frame, path);
-      return this.tree.frame(this.tree.strings.internString(json.optionalString(name, `${path}.name`)));
+      const { name, file, line } = json.object(frame, path);
+      const { strings } = this.tree;
+      // Some exporters write null for an unknown file or line.
+      return this.tree.frame(
+        strings.internString(json.optionalString(name, `${path}.name`)),
+        typeof file === "string" ? strings.internString(file) : 0,
+        isNumber(line) ? Math.max(line | 0, 0) : 0,
+      );
     });
   }
 
   read(value: unknown, index: number): void {
     const path = `profiles[${index}]`;
     const profile = json.object(value, path);
-    const { samples } = this.#groupOf(profile, path);
-    const { type } = profile;
-    if (type === "sampled") this.#readSampled(profile, path, samples);
-    else if (type === "evented") this.#readEvented(profile, index, samples);
-    else throw json.unexpected(type, `${path}.type`, '"sampled" or "evented"');
+    const { samples, unit } = this.#groupOf(profile, path);
+    const { type, startValue, endValue } = profile;
+    if (type !== "sampled" && type !== "evented")
+      throw json.unexpected(type, `${path}.type`, '"sampled" or "evented"');
+    const total =
+      type === "sampled"
+        ? this.#readSampled(profile, path, samples)
+        : this.#readEvented(profile, index, samples);
+    const scale = NANOS_PER_UNIT.get(unit);
+    if (scale === undefined || total === 0) return;
+    // As in speedscope, a profile lasts at least as long as its samples. Some exporters state less.
+    const start = isNumber(startValue) ? startValue : 0;
+    this.startNanos = Math.min(this.startNanos, start * scale);
+    this.endNanos = Math.max(
+      this.endNanos,
+      Math.max(start + total, isNumber(endValue) ? endValue : 0) * scale,
+    );
+  }
+
+  /** Returns `value`. */
+  #add(samples: SamplesBuilder, stack: number, value: number): number {
+    samples.add(samples.sample(stack), value);
+    this.lastStack = stack;
+    return value;
   }
 
   #groupOf({ name: rawName, unit = "none" }: JsonObject, path: string): Group {
@@ -92,38 +128,44 @@ class ProfileReader {
     return group;
   }
 
-  #readSampled(profile: JsonObject, path: string, samples: SamplesBuilder): void {
+  /** Returns the sum of the values. */
+  #readSampled(profile: JsonObject, path: string, samples: SamplesBuilder): number {
     const stacks = json.array(profile["samples"], `${path}.samples`);
     const weights = json.array(profile["weights"], `${path}.weights`);
     if (weights.length !== stacks.length)
       throw json.unexpected(weights.length, `${path}.weights.length`, `${stacks.length}, one per sample`);
+    let total = 0;
     for (const [index, weight] of weights.entries()) {
       if (!isWeight(weight)) throw json.unexpected(weight, `${path}.weights[${index}]`, WEIGHT);
       const samplePath = `${path}.samples[${index}]`;
       let stack = ROOT;
       for (const frame of json.array(stacks[index], samplePath))
         stack = this.tree.child(stack, this.#frame(frame, samplePath));
-      if (weight > 0) samples.add(samples.sample(stack), weight);
+      if (weight > 0) total += this.#add(samples, stack, weight);
     }
+    return total;
   }
 
-  #readEvented({ events, endValue }: JsonObject, profileIndex: number, samples: SamplesBuilder): void {
+  /** Returns the sum of the values. */
+  #readEvented({ events, endValue }: JsonObject, profileIndex: number, samples: SamplesBuilder): number {
     const path = `profiles[${profileIndex}].events`;
     let stack = ROOT;
     let now = -Infinity;
+    let total = 0;
     for (const [index, value] of json.array(events, path).entries()) {
       const eventPath = `${path}[${index}]`;
       const event = json.object(value, eventPath);
       const { at } = event;
       if (!isNumber(at)) throw json.unexpected(at, `${eventPath}.at`, "a number");
       if (at < now) this.defects.add("events that go back in time were given no duration", profileIndex);
-      if (at > now && stack !== ROOT) samples.add(samples.sample(stack), at - now);
+      if (at > now && stack !== ROOT) total += this.#add(samples, stack, at - now);
       now = Math.max(now, at);
       stack = this.#stackAfter(event, stack, eventPath);
     }
-    if (stack === ROOT) return;
+    if (stack === ROOT) return total;
     this.defects.add("frames that were never closed were counted until endValue", profileIndex);
-    if (isNumber(endValue) && endValue > now) samples.add(samples.sample(stack), endValue - now);
+    if (isNumber(endValue) && endValue > now) total += this.#add(samples, stack, endValue - now);
+    return total;
   }
 
   #stackAfter({ type, frame: index }: JsonObject, stack: number, path: string): number {
@@ -154,7 +196,7 @@ export type SpeedscopeOptions = OptionsWithKind & {
 
 /** The properties of a whole file that help to interpret each of its profiles. */
 interface FileInfo {
-  readonly exporter: string;
+  readonly measures: Sender["measures"];
   /** The unit of each profile. */
   readonly units: readonly string[];
 }
@@ -172,8 +214,7 @@ const UNSPECIFIED_BYTES: ProfileKind = { name: "memory", sampleTypes: [{ type: "
 const MEMORY_COUNT: ProfileKind = { name: "memory", sampleTypes: [SAMPLE_COUNT] };
 const EVENT_COUNT: ProfileKind = { name: "events", sampleTypes: [SAMPLE_COUNT] };
 
-/** By default, memray reports the memory that was in use at the peak. */
-const MEMRAY_BYTES = kindOf({ suffix: "inuse_space" });
+const LIVE_BYTES = kindOf({ suffix: "inuse_space" });
 
 /**
  * Decides what a profile measures, since the format records only its unit. We look at the profile's
@@ -190,19 +231,17 @@ function chooseKind(
   const chosen = hasKindSuffix === true ? kind : undefined;
   if (unit === "bytes") {
     if (/^memory (?:release|deallocation)\b/i.test(name)) return memoryBytes("free_space");
-    return (
-      rescaled(chosen, "bytes", 1) ?? (file.exporter.startsWith("memray") ? MEMRAY_BYTES : UNSPECIFIED_BYTES)
-    );
+    return rescaled(chosen, "bytes", 1) ?? (file.measures === "inuse_space" ? LIVE_BYTES : UNSPECIFIED_BYTES);
   }
   const scale = NANOS_PER_UNIT.get(unit);
   if (scale === undefined) return unitlessKind(name, file, options);
   if (/^cpu time\b/i.test(name)) return cpuTime(scale);
   if (/^wall time\b/i.test(name) || chosen?.name === "wall") return wallTime(scale);
   if (chosen?.name === "process_cpu") return cpuTime(scale);
-  // A file with several profiles is treated as wall time by default, because existing queries
-  // expect that. py-spy is an exception: it writes one profile per thread, and its values are CPU
-  // time because it leaves out idle time by default.
-  const defaultTime = file.units.length > 1 && !file.exporter.startsWith("py-spy") ? wallTime : cpuTime;
+  // Unless we know its sender, a file with several profiles is treated as wall time, because
+  // existing queries expect that.
+  const defaultTime =
+    (file.measures ?? (file.units.length > 1 ? "wall" : "cpu")) === "wall" ? wallTime : cpuTime;
   return rescaled(chosen, "nanoseconds", scale) ?? defaultTime(scale);
 }
 
@@ -220,7 +259,7 @@ function unitlessKind(name: string, file: FileInfo, options: SpeedscopeOptions):
   // exporter would have said so, so we treat its values as counts.
   if (file.units.some((each) => NANOS_PER_UNIT.has(each)) && !file.units.includes("bytes"))
     return EVENT_COUNT;
-  if (file.units.includes("bytes") || file.exporter.startsWith("memray")) {
+  if (file.units.includes("bytes") || file.measures === "inuse_space") {
     if (/\bcpu\b/.test(title)) return kindOf({ sampleRateHz: options.sampleRateHz });
     const { type } = chooseKind({ name: "", unit: "bytes" }, file, options).sampleTypes[0]!;
     return type.endsWith("_space") ? kindOf({ suffix: type.replace("_space", "_objects") }) : MEMORY_COUNT;

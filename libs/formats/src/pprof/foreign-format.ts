@@ -48,7 +48,11 @@ const CHECK_SOURCE = "check where the profile was read from: a proxy or a login 
  */
 const BINARY: readonly Rule[] = [
   [/^\x1f(?:\xef\xbf\xbd|\xc2\x8b)\x08/, "gzip data that was read as text", KEEP_BYTES],
-  [/^\x1f\x8b/, "gzip data that is corrupt or truncated", "send the complete file, as bytes"],
+  [
+    /^\x1f\x8b/,
+    "gzip data that is corrupt or truncated",
+    "send the complete file, as bytes (with curl: --data-binary)",
+  ],
   // memray compresses its files with LZ4, which leaves the first bytes readable.
   [
     /^(?:\x04\x22\x4d\x18[^]{7,24})?memray\0/,

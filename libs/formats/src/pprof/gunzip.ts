@@ -104,9 +104,13 @@ function corrupt(bytes: Uint8Array, cause: unknown): GzipError {
   const problem = isCut
     ? `it ends unexpectedly after ${bytes.length} bytes`
     : `${(cause as Error).message} (${bytes.length} bytes)`;
-  return new GzipError(`profile is not valid gzip: ${problem}`, "send the complete file, as bytes", {
-    cause,
-  });
+  return new GzipError(
+    `profile is not valid gzip: ${problem}`,
+    "send the complete file, as bytes (with curl: --data-binary)",
+    {
+      cause,
+    },
+  );
 }
 
 function sizeLimitExceeded(maxSizeBytes: number, options?: ErrorOptions): ProfileTooLargeError {

@@ -5,6 +5,7 @@ import type { ParsedCallTree } from "../parsed/parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../parsed/format-error.ts";
 import { decodeText } from "./text.ts";
 
+const [DIGIT_ZERO, DIGIT_NINE, COLON] = [0x30, 0x39, 0x3a];
 const MAX_TOTAL_BYTES = scaledLimit(1 << 27);
 
 /** Turns names that may be invalid UTF-8 into frames. Each distinct name is checked only once. */
@@ -34,16 +35,19 @@ export class FrameNames {
         "record for a shorter time",
       );
     }
-    const { strings } = this.#tree;
-    const name = isAscii(bytes, start, end)
-      ? strings.intern(bytes, start, end)
-      : strings.internString(decodeText(bytes, start, end));
+    const tree = this.#tree;
     this.#frames = grown(this.#frames, id + 1);
-    this.#frames[id] = this.#tree.frame(name);
+    this.#frames[id] = isPlain(bytes, start, end)
+      ? tree.frame(tree.strings.intern(bytes, start, end))
+      : tree.namedFrame(decodeText(bytes, start, end));
   }
 }
 
-function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
-  for (let at = start; at < end; at++) if (bytes[at]! >= 0x80) return false;
+/** Tells whether a name is ASCII and has no line number, so that it need not be decoded. */
+function isPlain(bytes: Uint8Array, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) {
+    const byte = bytes[at]!;
+    if (byte >= 0x80 || (byte >= DIGIT_ZERO && byte <= DIGIT_NINE && bytes[at - 1] === COLON)) return false;
+  }
   return true;
 }

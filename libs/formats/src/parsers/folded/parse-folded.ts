@@ -1,8 +1,10 @@
+import { senderOfFile } from "@hearth/labels/senders";
 import { FormatError } from "../../parsed/format-error.ts";
-import type { ParsedCallTree } from "../../parsed/parsed-call-tree.ts";
+import { ROOT, type ParsedCallTree } from "../../parsed/parsed-call-tree.ts";
 import type { ParsedProfile, ProfileKind } from "../../parsed/parsed-profile.ts";
 import {
   cpuTime,
+  kindOf,
   memoryBytes,
   wallTime,
   withoutEmpty,
@@ -62,10 +64,10 @@ export function parseFolded(bytes: Uint8Array, options: OptionsWithKind): Parsed
       "folded: every line ends with two numbers, as in a differential profile; the first was read as part of a name",
     );
   const { tree } = stacks;
-  return withoutEmpty([
-    { kind: options.kind, labels: [], tree, samples: samples.build() },
-    ...austin.build(tree),
-  ]);
+  const counts = samples.build();
+  const sender = senderOfFile({ frames: tree.namesOf(counts.stack[0] ?? ROOT).slice(0, 1) });
+  const kind = sender?.sampleRateHz ? kindOf(options, sender.sampleRateHz) : options.kind;
+  return withoutEmpty([{ kind, labels: [], sender, tree, samples: counts }, ...austin.build(tree)]);
 }
 
 /**

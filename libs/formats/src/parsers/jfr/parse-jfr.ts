@@ -73,13 +73,16 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
     for (const name of events.typeNames) if (eventTypes.size <= MAX_LISTED_EVENTS) eventTypes.add(name);
   };
 
+  const fileEndUnixNanos = chunks
+    .map(({ startUnixNanos, durationNanos }) => startUnixNanos + BigInt(durationNanos))
+    .reduce((latest, end) => (end > latest ? end : latest), 0n);
   let profileCount = 0;
   for (const group of inGroups(chunks)) {
     const profiles = new ChunkProfiles(group);
     for (const chunk of group) context.corruption.tryRead(() => readChunk(chunk, profiles));
     const built = profiles.build(context.labels.sets);
     profileCount += built.length;
-    yield* built;
+    for (const profile of built) yield { ...profile, fileEndUnixNanos };
   }
 
   const corruption = context.corruption.first;

@@ -34,6 +34,8 @@ export class EventProfiles {
   #sampleCount = 0;
   #clockPeriodNanos: number | undefined;
   #firstTime: string | undefined;
+  /** The earliest and the latest time in seconds, and the number of samples that have a time. */
+  readonly #times = { min: Infinity, max: -Infinity, count: 0 };
 
   constructor(options: ParseOptions) {
     this.#options = options;
@@ -52,6 +54,7 @@ export class EventProfiles {
 
   add({ event, command, period, time }: SampleHeader, stack: number): void {
     this.#firstTime ??= time;
+    if (time !== undefined) this.#addTime(Number.parseFloat(time));
     const entry = this.#entryOf(event.slice(0, MAX_NAME_LENGTH));
     const { samples } = entry;
     const knownCount = samples.count;
@@ -85,9 +88,23 @@ export class EventProfiles {
         tree,
         labelSets,
         samples: { ...columns, values },
+        durationNanos: this.#durationNanos(),
         clockReading: this.#firstTime,
       };
     });
+  }
+
+  #addTime(seconds: number): void {
+    const times = this.#times;
+    times.min = Math.min(times.min, seconds);
+    times.max = Math.max(times.max, seconds);
+    times.count++;
+  }
+
+  /** A sample stands for the time before it, so the first one adds an average interval. */
+  #durationNanos(): number {
+    const { min, max, count } = this.#times;
+    return max > min ? (1e9 * (max - min) * count) / (count - 1) : 0;
   }
 
   #entryOf(event: string): EventSamples {

@@ -10,6 +10,8 @@ import { findSymbol, nameEnd, parseSampleHeader, type ByteRange, type SampleHead
 const EMPTY_HEADER = parseSampleHeader("");
 /** Matches the lines that `-F +srcline` and `-F +srccode` add to a frame. */
 const SOURCE_LINE = /^(?: {2}\S|\|\d)/;
+/** `-F +srcline` prints `??:0` or `binary[address]` if it does not know the line. */
+const FILE_AND_LINE = /^ {2}([^\s:][^:]{0,4000}):([1-9]\d{0,8})(?: \(\w[\w ]{0,30}\))?$/;
 /** After this many unreadable lines, we give up and assume that the text is in another format. */
 const MAX_SKIPPED_LINES = 100_000;
 const encoder = new TextEncoder();
@@ -81,6 +83,7 @@ class SampleReader {
     if (this.#header !== undefined && header.time === undefined) {
       // Frames lose their tab when the text is copied from a terminal.
       if (this.#header.frame === undefined && this.#readFrame(lines)) return true;
+      if (this.#readSourceLine(this.#header, text)) return true;
       if (header.frame === undefined && SOURCE_LINE.test(text)) return true;
     }
     const endsWithEvent = header.command !== "" && text.replaceAll("\t", " ").endsWith(` ${header.event}:`);
@@ -102,13 +105,30 @@ class SampleReader {
     return true;
   }
 
+  /** Gives the latest frame its file and line, if `text` has them. */
+  #readSourceLine(header: SampleHeader, text: string): boolean {
+    const [, file, line] = FILE_AND_LINE.exec(text) ?? [];
+    if (file === undefined) return false;
+    this.#readFrameOfHeader(header);
+    const tree = this.#tree;
+    const frame = this.#frames.pop();
+    if (frame === undefined) return true;
+    const name = tree.functions.first[tree.frames.first[frame]!]!;
+    this.#frames.push(tree.frame(name, tree.strings.internString(file), Number(line)));
+    return true;
+  }
+
+  /** A sample that was recorded without a stack has its only frame in its header. */
+  #readFrameOfHeader({ frame }: SampleHeader): void {
+    if (this.#frames.length > 0 || frame === undefined) return;
+    const bytes = encoder.encode(frame);
+    this.#readFrame({ bytes, start: 0, end: bytes.length });
+  }
+
   #endSample(): void {
     const header = this.#header;
     if (header === undefined) return;
-    if (this.#frames.length === 0 && header.frame !== undefined) {
-      const bytes = encoder.encode(header.frame);
-      this.#readFrame({ bytes, start: 0, end: bytes.length });
-    }
+    this.#readFrameOfHeader(header);
     if (this.#keepsRawFrames && header.command !== "") {
       const command = encoder.encode(header.command);
       this.#frames.push(this.#names.frame(command, 0, command.length));

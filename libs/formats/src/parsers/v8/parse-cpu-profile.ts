@@ -1,4 +1,5 @@
 import { shorten } from "@hearth/errors";
+import { senderOfCpuProfile, type Sender } from "@hearth/labels/senders";
 import { ParsedCallTree, ROOT } from "../../parsed/parsed-call-tree.ts";
 import type { ParsedProfile, ParseOptions } from "../../parsed/parsed-profile.ts";
 import { MAX_PROFILES, sampledCpuTime, withoutEmpty } from "../../parsed/profile-kinds.ts";
@@ -11,9 +12,13 @@ const json = new JsonReader("cpuprofile");
 
 /** V8's default sampling interval, which is assumed if a file has no times at all. */
 const DEFAULT_INTERVAL_MICROS = 1000;
+/** A gap between two samples includes a wait if it is this many times as long as a short one. */
+const MIN_WAIT_FACTOR = 2;
+/** A short gap is one at this quantile, because in a quiet program most gaps are waits. */
+const SHORT_GAP_QUANTILE = 0.01;
 
 /**
- * Parses a CPU profile from Chrome or Node.js, or a DevTools trace that contains such profiles.
+ * Parses a CPU profile from Chrome, Node.js, Deno or Bun, or a DevTools trace that contains such profiles.
  * Each sample represents the time until the next one, as in DevTools and speedscope. The time
  * before the first sample belongs to no function: V8 spends it on registering the existing code.
  *
@@ -29,6 +34,8 @@ export function parseCpuProfile(bytes: Uint8Array, options: ParseOptions): Parse
       // Our values are microseconds, of 1000 nanoseconds each.
       kind: sampledCpuTime(1000),
       labels: [],
+      durationNanos: reader.durationMicros * 1000,
+      sender: reader.sender,
       tree: reader.tree,
       samples: reader.samples.build(),
       clockReading: clockReadingOf(profiles[0]),
@@ -44,10 +51,19 @@ function profilesIn(document: unknown): JsonObject[] {
   return [json.object(profile ?? document, "profile")];
 }
 
+/** The samples and the microseconds that each node has itself. */
+interface NodeCosts {
+  readonly counts: Float64Array;
+  readonly micros: Float64Array;
+}
+
 class CpuProfileReader {
   readonly tree = new ParsedCallTree();
   readonly samples = new SamplesBuilder(2);
   readonly defects = new Defects({ format: "cpuprofile", positionName: "sample" });
+  /** The length of the longest thread. The threads of a trace run side by side. */
+  durationMicros = 0;
+  sender: Sender | undefined;
   readonly #nodes = new V8NodeReader(json, this.tree);
   #unknownStack: number | undefined;
 
@@ -56,13 +72,26 @@ class CpuProfileReader {
     if (isObject(head) && "selfSize" in head) throw json.error("this is a heap profile");
     const nodes = head === undefined ? this.#nodes.readList(list) : this.#nodes.readNested(head);
     const ids = json.array(samples ?? [], "samples");
-    if (ids.length > 0) this.#readSamples(profile, nodes, ids);
-    else this.#readHitCounts(profile, nodes);
+    const { startTime } = profile;
+    this.sender = senderOfCpuProfile({
+      startMicros: isNumber(startTime) ? startTime : 0,
+      hasFrame: (wanted) => nodes.some(({ name }) => name === wanted),
+    });
+    const costs =
+      ids.length > 0 ? this.#readSamples(profile, nodes, ids) : this.#readHitCounts(profile, nodes);
+    let sampledMicros = 0;
+    for (const [index, node] of nodes.entries()) {
+      this.#addByLine(node, costs.counts[index]!, costs.micros[index]!);
+      sampledMicros += costs.micros[index]!;
+    }
+    this.durationMicros = Math.max(this.durationMicros, lengthMicros(profile), sampledMicros);
   }
 
-  #readSamples(profile: JsonObject, nodes: readonly V8Node[], ids: readonly unknown[]): void {
-    const stacks = new Map<unknown, number>(nodes.map(({ id, stack }) => [id, stack]));
-    const { deltas, lastMicros } = intervalsOf(profile, ids.length);
+  #readSamples(profile: JsonObject, nodes: readonly V8Node[], ids: readonly unknown[]): NodeCosts {
+    const indexes = new Map<unknown, number>(nodes.map(({ id }, index) => [id, index]));
+    const costs = { counts: new Float64Array(nodes.length), micros: new Float64Array(nodes.length) };
+    const { deltas: gaps, lastMicros } = intervalsOf(profile, ids.length);
+    const deltas = this.sender?.pausesWhenIdle ? withoutWaits(gaps) : gaps;
     const meanMicros =
       deltas.length > 0 ? Math.max(0, sum(deltas) / deltas.length) : fallbackMicros(profile, ids.length);
     if (deltas.length > 0 && deltas.length < ids.length - 1)
@@ -74,16 +103,40 @@ class CpuProfileReader {
       // Stopping the profiler takes time too, so the last sample gets at most an average interval.
       const estimateMicros = index === ids.length - 1 ? Math.min(meanMicros, lastMicros) : meanMicros;
       balanceMicros = Math.min(balanceMicros, 0) + (deltas[index] ?? estimateMicros);
-      this.#add(stacks.get(ids[index]) ?? this.#unknown(index), 1, Math.max(balanceMicros, 0));
+      const [node, micros] = [indexes.get(ids[index]), Math.max(balanceMicros, 0)];
+      if (node === undefined) this.#add(this.#unknown(index), 1, micros);
+      else {
+        costs.counts[node]!++;
+        costs.micros[node]! += micros;
+      }
     }
+    return costs;
   }
 
-  #readHitCounts(profile: JsonObject, nodes: readonly V8Node[]): void {
-    const total = nodes.reduce((sum, node) => sum + this.#nodes.weight(node, "hitCount"), 0);
-    const meanMicros = meanIntervalMicros(profile, total);
-    for (const node of nodes) {
-      const count = this.#nodes.weight(node, "hitCount");
-      if (count > 0) this.#add(node.stack, count, count * meanMicros);
+  #readHitCounts(profile: JsonObject, nodes: readonly V8Node[]): NodeCosts {
+    const counts = Float64Array.from(nodes, (node) => this.#nodes.weight(node, "hitCount"));
+    const meanMicros = meanIntervalMicros(
+      profile,
+      counts.reduce((total, count) => total + count, 0),
+    );
+    return { counts, micros: counts.map((count) => count * meanMicros) };
+  }
+
+  /** Divides a node's own cost among its lines, in proportion to their ticks. */
+  #addByLine(node: V8Node, count: number, micros: number): void {
+    if (count === 0) return;
+    const lines = this.#nodes.readLines(node);
+    const totalTicks = sum(lines.map(({ ticks }) => ticks));
+    if (totalTicks === 0) return this.#add(node.stack, count, micros);
+    // Rounding the running sums keeps the parts whole, and their total exact.
+    let done = { ticks: 0, count: 0, micros: 0 };
+    for (const line of lines) {
+      const ticks = done.ticks + line.ticks;
+      const share = (value: number): number =>
+        ticks === totalTicks ? value : Math.floor((value * ticks) / totalTicks);
+      const next = { ticks, count: share(count), micros: share(micros) };
+      this.#add(line.stack, next.count - done.count, next.micros - done.micros);
+      done = next;
     }
   }
 
@@ -118,6 +171,16 @@ function intervalsOf(
   return { deltas: before.slice(1), lastMicros: hasEnd ? endTime - startTime - sum(before) : Infinity };
 }
 
+/** Replaces each gap that includes a wait with the average of the others. */
+function withoutWaits(gaps: readonly number[]): readonly number[] {
+  const sorted = Float64Array.from(gaps.filter((gap) => gap > 0)).sort();
+  const shortMicros = sorted[Math.floor(SHORT_GAP_QUANTILE * sorted.length)];
+  if (shortMicros === undefined) return gaps;
+  const usual = sorted.filter((gap) => gap <= MIN_WAIT_FACTOR * shortMicros);
+  const meanMicros = usual.reduce((total, gap) => total + gap) / usual.length;
+  return gaps.map((gap) => (gap > MIN_WAIT_FACTOR * shortMicros ? meanMicros : gap));
+}
+
 /** Estimates the interval between samples if the file has no time deltas for them. */
 function fallbackMicros(profile: JsonObject, sampleCount: number): number {
   return sampleCount === 1 ? DEFAULT_INTERVAL_MICROS : meanIntervalMicros(profile, sampleCount);
@@ -132,11 +195,15 @@ function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
 }
 
-function meanIntervalMicros({ head, startTime, endTime }: JsonObject, sampleCount: number): number {
-  if (!isNumber(startTime) || !isNumber(endTime) || endTime <= startTime) return DEFAULT_INTERVAL_MICROS;
+function meanIntervalMicros(profile: JsonObject, sampleCount: number): number {
+  return lengthMicros(profile) / Math.max(sampleCount, 1) || DEFAULT_INTERVAL_MICROS;
+}
+
+/** Returns the length that a profile states, or 0. */
+function lengthMicros({ head, startTime, endTime }: JsonObject): number {
+  if (!isNumber(startTime) || !isNumber(endTime) || endTime <= startTime) return 0;
   // The old form of the file, which has `head`, states its times in seconds.
-  const microsPerUnit = head === undefined ? 1 : 1e6;
-  return ((endTime - startTime) * microsPerUnit) / Math.max(sampleCount, 1);
+  return (endTime - startTime) * (head === undefined ? 1 : 1e6);
 }
 
 function numbers(value: unknown, path: string): readonly number[] {

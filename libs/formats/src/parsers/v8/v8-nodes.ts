@@ -1,6 +1,13 @@
 import { scaledLimit } from "@hearth/runtime/scaled-limit";
 import { ROOT, type ParsedCallTree } from "../../parsed/parsed-call-tree.ts";
-import { isWeight, WEIGHT, type JsonObject, type JsonReader } from "../../reading/json.ts";
+import {
+  isNumber,
+  isObject,
+  isWeight,
+  WEIGHT,
+  type JsonObject,
+  type JsonReader,
+} from "../../reading/json.ts";
 
 /** This limit is lower than `MAX_TABLE_ENTRIES` because each node needs several objects. */
 const MAX_NODES = scaledLimit(1 << 20);
@@ -9,6 +16,7 @@ const MAX_NODES = scaledLimit(1 << 20);
 export interface V8Node {
   readonly fields: JsonObject;
   readonly id: number | undefined;
+  readonly name: string;
   readonly stack: number;
 }
 
@@ -62,6 +70,25 @@ export class V8NodeReader {
     return value;
   }
 
+  /**
+   * Returns the lines on which a node's own samples were taken. Each has a stack of its own, whose
+   * leaf has that line instead of the function's first. Invalid entries are skipped.
+   */
+  readLines({ fields: { positionTicks }, stack }: V8Node): { stack: number; ticks: number }[] {
+    if (stack === ROOT || !Array.isArray(positionTicks)) return [];
+    const tree = this.#tree;
+    const caller = tree.nodes.parent[stack]!;
+    const own = tree.frames.first[tree.nodes.frame[stack]!]!;
+    const [name, file] = [tree.functions.first[own]!, tree.functions.second[own]!];
+    return positionTicks
+      .filter(isObject)
+      .flatMap(({ line, ticks }) =>
+        isNumber(line) && isWeight(ticks) && ticks >= 1
+          ? [{ stack: tree.child(caller, tree.frame(name, file, Math.max(line | 0, 0))), ticks }]
+          : [],
+      );
+  }
+
   #indexById(list: unknown): Map<unknown, JsonObject> {
     const byId = new Map<unknown, JsonObject>();
     for (const [index, value] of this.#json.array(list, "nodes").entries()) {
@@ -102,7 +129,7 @@ export class V8NodeReader {
     const id = idOf(fields);
     const { functionName, url, lineNumber } = json.object(callFrame ?? fields, pathOf("callFrame", fields));
     const name = json.optionalString(functionName, pathOf("functionName", fields));
-    if (caller === ROOT && name === "(root)") return { fields, id, stack: ROOT };
+    if (caller === ROOT && name === "(root)") return { fields, id, name, stack: ROOT };
     // Line numbers start at 0 in a `callFrame`, but at 1 in old files, whose nodes have none.
     const line = typeof lineNumber === "number" ? (lineNumber + (callFrame ? 1 : 0)) | 0 : 0;
     const frame = tree.frame(
@@ -110,7 +137,7 @@ export class V8NodeReader {
       tree.strings.internString(json.optionalString(url, pathOf("url", fields))),
       Math.max(line, 0),
     );
-    return { fields, id, stack: tree.child(caller, frame) };
+    return { fields, id, name, stack: tree.child(caller, frame) };
   }
 }
 

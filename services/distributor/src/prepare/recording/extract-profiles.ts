@@ -8,6 +8,7 @@ import {
 import { FORMATS, type FileFormat } from "@hearth/formats/table";
 import { labelValue, type Label } from "@hearth/labels";
 import { scaledLimit } from "@hearth/runtime";
+import { startOf } from "../pprof/covered-time.ts";
 import type { PrepareLimits, PushedProfile } from "../pprof/prepare-input.ts";
 import { ProfileRejectedError } from "../pprof/prepared-profile.ts";
 import { seriesLabels, type PushedRecording, type UploadDescription } from "./pushed-recording.ts";
@@ -56,7 +57,7 @@ export function extractProfiles(
       sampleRateHz: description.sampleRateHz,
       suffix: splitKindSuffix(description.service).suffix,
       agentLabels,
-      retime: timelineOf(description, nowNanos),
+      retime: timelineOf(description, options),
     },
     fillLabelsUpTo: limits.jfrLabels ? maxSampleLabels(description, limits) : 0,
     maxPartBytes: Math.min(limits.maxProfileSizeBytes || Infinity, MAX_PART_BYTES),
@@ -162,25 +163,39 @@ const NANOS_PER_MS = 1_000_000n;
  * Returns a function that sets the time of the profiles in an uploaded file. Call the function for
  * each profile, in order.
  *
- * If the request has neither `from` nor `until`, the profiles keep their recorded times. Otherwise,
- * the first profile moves to `from`. Later profiles keep their distance from the first profile, but
- * stay before `until`. If only `until` is given, all profiles get that time.
+ * A file without a date covers the time from `from` to `until`. If the request lacks one of them,
+ * the file's length takes its place. If it lacks both, the recording has just ended.
+ *
+ * A file with a date keeps it, unless the request has `from` or `until`. Its first profile then moves
+ * to `from`, or else its end to `until`. Later profiles keep their distance from the first, but stay
+ * before `until`.
  */
 function timelineOf(
   { fromNanos, untilNanos }: Pick<UploadDescription, "fromNanos" | "untilNanos">,
-  nowNanos: bigint,
+  { nowNanos, limits }: Pick<ExtractOptions, "nowNanos" | "limits">,
 ): (profile: ParsedProfile) => ParsedProfile {
-  const startNanos = fromNanos ?? untilNanos;
-  if (startNanos === undefined) return (profile) => profile;
-  const windowNanos = (untilNanos ?? nowNanos) - startNanos;
-  const statedNanos = untilNanos === undefined ? 0 : Math.max(0, Number(windowNanos));
+  const endNanos = untilNanos ?? nowNanos;
+  const startFor = (lengthNanos: bigint): bigint =>
+    fromNanos ??
+    (limits.keepsStatedTimes
+      ? endNanos
+      : startOf({ timeNanos: endNanos, durationNanos: lengthNanos }, limits));
+  const hasWindow = fromNanos !== undefined && untilNanos !== undefined && untilNanos > fromNanos;
   let originNanos: bigint | undefined;
 
   return (profile) => {
-    const { startUnixNanos: recordedNanos, durationNanos } = profile;
-    if (recordedNanos === undefined)
-      return { ...profile, startUnixNanos: startNanos, durationNanos: durationNanos || statedNanos };
-    const distanceNanos = recordedNanos - (originNanos ??= recordedNanos);
+    const { startUnixNanos: recordedNanos, durationNanos = 0, fileEndUnixNanos = 0n } = profile;
+    if (recordedNanos === undefined) {
+      if (hasWindow)
+        return { ...profile, startUnixNanos: fromNanos, durationNanos: Number(untilNanos - fromNanos) };
+      // Whole milliseconds keep the fraction of `until`, which may identify the upload.
+      const lengthMs = Math.ceil(Math.min(durationNanos, Number.MAX_SAFE_INTEGER) / 1e6);
+      return { ...profile, startUnixNanos: startFor(BigInt(lengthMs) * NANOS_PER_MS) };
+    }
+    if (fromNanos === undefined && untilNanos === undefined) return profile;
+    originNanos ??= recordedNanos;
+    const startNanos = startFor(fileEndUnixNanos > originNanos ? fileEndUnixNanos - originNanos : 0n);
+    const [distanceNanos, windowNanos] = [recordedNanos - originNanos, endNanos - startNanos];
     const offsetNanos = distanceNanos < windowNanos ? distanceNanos : windowNanos - NANOS_PER_MS;
     return { ...profile, startUnixNanos: offsetNanos > 0n ? startNanos + offsetNanos : startNanos };
   };

@@ -146,7 +146,7 @@ function withTimeHint(
     return profile;
   const hint =
     description.fromNanos === undefined
-      ? "add from=now to the URL to store the recording at the current time"
+      ? "add until=now to the URL to let the recording end at the current time"
       : "change the from= parameter";
   const { message, remedy } = outcome;
   return {

@@ -85,8 +85,9 @@ async function ingest(
   const error = requestError(outcomes, (index) => `profile ${index + 1}`);
   if (error) throw error;
   mirror?.send(tenant, upload.copyTo(`/ingest${search}`));
-  if (parameters.description.untilNanos === undefined) return [...warnings, ...assumptions];
-  // We take a request with `until` to be from an agent. Like Pyroscope, we respond to its valid
+  const { fromNanos, untilNanos } = parameters.description;
+  if (fromNanos === undefined || untilNanos === undefined) return [...warnings, ...assumptions];
+  // We take a request with both times to be from an agent. Like Pyroscope, we respond to its valid
   // uploads with an empty body, so the notes on which units we assumed go into a header.
   if (assumptions.length > 0) void reply.header("x-hearth-warning", assumptions.join("; "));
   return warnings;

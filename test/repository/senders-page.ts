@@ -81,10 +81,7 @@ function cellsOf(sender: Sender): string[] {
   return [
     sender.title,
     signs.filter(Boolean).join(", or "),
-    STAMPS[sender.stampsEnd ?? "start"] +
-      (sender.defaultIntervalMs
-        ? `. Without a duration, it is dated back by ${sender.defaultIntervalMs / 1000} s`
-        : ""),
+    STAMPS[sender.stampsEnd ?? "start"],
     frames.filter(Boolean).join(" "),
     numbers.filter(Boolean).join(" "),
   ];

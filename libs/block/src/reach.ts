@@ -68,7 +68,10 @@ export function mayOverlap(
 ): boolean {
   const { minTimeMs, maxTimeMs } = dataset;
   // A sum has the time of its last profile, and may begin as early as its time bucket.
-  const startMs = minTimeMs - (minTimeMs % (block.resolutionMs ?? 1));
+  const firstMs = minTimeMs - (minTimeMs % (block.resolutionMs ?? 1));
+  // A rate without a duration may be stamped with its end.
+  const hasSuchRates = block.resolutionMs !== undefined || (dataset.rateReachMs ?? 0) >= NEIGHBOR_MS;
+  const startMs = firstMs - (kinds.rates && hasSuchRates ? NEIGHBOR_MS : 0);
   return startMs <= range.endMs && maxTimeMs + reachMsOf(dataset, kinds) > range.startMs;
 }
 

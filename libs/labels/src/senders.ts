@@ -43,11 +43,6 @@ export interface Sender {
    * - `always`: all but pure snapshots.
    */
   readonly stampsEnd?: "until" | "totals" | "always";
-  /**
-   * Its default upload interval. A profile that is stamped with its end but states no duration is
-   * dated back by this much.
-   */
-  readonly defaultIntervalMs?: number;
   /** Whether its last upload rounds `until` down, so that only the timestamp is the true end. */
   readonly roundsLastUntil?: boolean;
 
@@ -139,10 +134,9 @@ const TABLE = {
     scope: "alloy/pyroscope.scrape",
     otherSign: "`instance` and `__delta__=false` in a Push that names no sender",
     stampsEnd: "totals",
-    defaultIntervalMs: 15_000,
     notes: [
       "CPU time is recorded for a second less than the scrape interval, or for `delta_profiling_duration`. The rest counts as idle.",
-      "godeltaprof's profiles state no duration, so a longer `scrape_interval` draws them late. The first one has everything since the program started.",
+      "godeltaprof's first profile has everything since the program started.",
     ],
   },
   alloyJava: {
@@ -155,8 +149,6 @@ const TABLE = {
     title: "Alloy's `pyroscope.ebpf`",
     scope: "alloy/pyroscope.ebpf",
     stampsEnd: "always",
-    defaultIntervalMs: 15_000,
-    notes: ["Its profiles state no duration, so a longer `collect_interval` draws them late."],
   },
   // Its scope is named after its Go module, or after the Collector that contains it.
   otelEbpf: { title: "OpenTelemetry's eBPF profiler", scope: "ebpf-profiler" },

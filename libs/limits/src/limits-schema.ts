@@ -331,7 +331,7 @@ const placement = {
     yaml: "limits.adaptive_placement_load_balancing",
     oneOf: ["dynamic", "fingerprint", "round-robin"],
     default: "dynamic",
-    doc: "How series are distributed over the shards of a dataset: dynamic, fingerprint or round-robin.",
+    doc: "How series are distributed over the shards of a dataset: dynamic, fingerprint or round-robin. Snapshots, such as those of a heap, always go by fingerprint.",
   }),
   debugInfoRateMb: setting.float({
     flag: "debug-info.upload-rate-mb",

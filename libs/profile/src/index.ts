@@ -42,5 +42,5 @@ export { sumRows } from "./sum-rows.ts";
 export { plainBuildId, withSourceVersion } from "./source-version.ts";
 export { DurationInferrer, type SentRows } from "./duration-inferrer.ts";
 export { Intervals, meanDurationMs, type TypedRows } from "./intervals.ts";
-export { senderOf, senderOfHash } from "./sender.ts";
+export { senderOf, senderOfHash, STAMPS_END, stampsEnd } from "./sender.ts";
 export type { Uploads } from "./uploads.ts";

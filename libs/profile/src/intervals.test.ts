@@ -2,13 +2,14 @@ import { buildProfileColumns } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 import { DurationInferrer } from "./duration-inferrer.ts";
 import { Intervals } from "./intervals.ts";
+import { senderOfHash, STAMPS_END } from "./sender.ts";
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const HEAP = "memory:inuse_space:bytes:space:bytes";
 
 /** All times in this file are in seconds. */
-function rowsOf(time: number, duration: number, id = 0) {
-  const sketch = { id, timeMs: 1000 * time, durationMs: 1000 * duration, labels: {} };
+function rowsOf(time: number, duration: number, id = 0, sender = 0) {
+  const sketch = { id, sender, timeMs: 1000 * time, durationMs: 1000 * duration, labels: {} };
   return buildProfileColumns([{ ...sketch, samples: [["main", 1n]] }]).rows;
 }
 
@@ -17,15 +18,18 @@ function textOf({ startMs, endMs }: Intervals): string {
 }
 
 // A profile is written as its time, with "+" before its duration, and "@" before its series.
+// "<" comes first if the sender stamps the end.
 it.each([
   ["a rate with a duration, whatever the cadence", CPU, "0+15 15+2 30+15", "0-15 15-17 30-45"],
   ["a long recording", CPU, "0+2400", "0-2400"],
   ["a false duration", CPU, "0+90000", "0-3600"],
   ["a rate with earlier uploads, in any order", CPU, "20 0 10", "20-30 0-0.001 10-20"],
+  ["a rate that is stamped with its end", CPU, "<0 <60 <120", "0-0.001 0-60 60-120"],
+  ["snapshots in the same uploads", HEAP, "<0 <60 <120", "0-60 60-120 120-180"],
   ["a rate every five minutes", CPU, "0 300", "0-0.001 300-600"],
   ["a rate that is rarer", CPU, "0 301 602", "0-0.001 301-301.001 602-602.001"],
   ["a lone snapshot", HEAP, "5", "5-20"],
-  ["a lone snapshot beside another sender", HEAP, "5@1 0 60", "5-20 0-60 60-120"],
+  ["a lone snapshot beside another sender", HEAP, "5@2 0 60", "5-20 0-60 60-120"],
   ["snapshots with a lost one", HEAP, "0+15 15+15 45+15 60+15", "0-15 15-45 45-60 60-75"],
   ["snapshots that come less often than they state", HEAP, "0+15 120+15 240+15", "0-120 120-240 240-360"],
   ["snapshots around a long pause", HEAP, "0 20 321 341", "0-20 20-40 321-341 341-361"],
@@ -40,9 +44,14 @@ it.each([
   const inferrer = new DurationInferrer();
   // Each profile is in a dataset of its own, as in fresh segments.
   const datasets = profiles.split(" ").map((text, id) => {
-    const [times, series = 0] = text.split("@");
+    const [times, series = 0] = text.replace("<", "").split("@");
+    const sender = text.startsWith("<") ? senderOfHash(0n) + STAMPS_END : 0;
     const [time, duration = 0] = times!.split("+").map(Number);
-    const dataset = { rows: rowsOf(time!, duration, id), types: [type], fingerprints: [BigInt(series)] };
+    const dataset = {
+      rows: rowsOf(time!, duration, id, sender),
+      types: [type],
+      fingerprints: [BigInt(series)],
+    };
     const toInfer = new Intervals(dataset).rowsToInfer(Uint32Array.of(0));
     inferrer.add(dataset, toInfer);
     return { dataset, toInfer };

@@ -5,12 +5,14 @@
  *
  * The length of a profile's interval is its effective duration. For a rate, it is the duration that
  * the profile states. If it states none, and for all gauges, `DurationInferrer` infers it from the
- * uploads around the profile.
+ * uploads around the profile. The interval starts at the timestamp, unless the profile is a rate whose
+ * sender stamps the end.
  */
 import { isGauge } from "@hearth/labels/known-types";
 import { JITTER, MAX_EFFECTIVE_DURATION_MS, NEIGHBOR_MS } from "./cadence.ts";
 import type { RowColumns } from "./profile-columns.ts";
 import { ProfileCounter, profilesInRow } from "./profile-counter.ts";
+import { hasSender, stampsEnd } from "./sender.ts";
 
 export interface TypedRows {
   readonly rows: RowColumns;
@@ -57,7 +59,7 @@ export class Intervals {
   isInferred(row: number): boolean {
     const { rows } = this.#dataset;
     // A sum over time has no sender, and stores the duration that was inferred before summing.
-    if (rows.firstTimeMs && !rows.sender?.[row]) return false;
+    if (rows.firstTimeMs && !hasSender(rows, row)) return false;
     this.#readType(row);
     return this.isGauge || statedDurationMs(rows, row) === 0;
   }
@@ -67,6 +69,12 @@ export class Intervals {
     const found: number[] = [];
     for (let i = 0; i < selected.length; i++) if (this.isInferred(selected[i]!)) found.push(selected[i]!);
     return new Uint32Array(found);
+  }
+
+  /** Returns the earliest time at which an inferred interval can start. */
+  earliestStartMs(row: number): number {
+    const { rows } = this.#dataset;
+    return rows.timeMs[row]! - (stampsEnd(rows, row) ? NEIGHBOR_MS : 0);
   }
 
   /**
@@ -87,6 +95,11 @@ export class Intervals {
     this.startMs = this.firstMs = rows.timeMs[row]!;
     this.endMs = this.startMs + (this.effectiveDurationMs || 1);
     if (rows.firstTimeMs && rows.summed) this.#placeSum(row);
+    if (!this.isGauge && stampsEnd(rows, row)) {
+      this.firstMs -= this.effectiveDurationMs;
+      this.startMs -= this.effectiveDurationMs;
+      this.endMs -= this.effectiveDurationMs;
+    }
     return this;
   }
 

@@ -11,6 +11,7 @@ import {
   type SamplePage,
 } from "./profile-columns.ts";
 import { profilesInRow } from "./profile-counter.ts";
+import { STAMPS_END } from "./sender.ts";
 import { sumRowColumns } from "./sum-rows.ts";
 
 export interface TimeSumSettings {
@@ -79,7 +80,14 @@ export class TimeSums {
     };
     const sums = sumRowColumns(withDurations, { target, timeFrom, periodOf }, memory);
     const series = timeFrom.map((row) => rows.series[row]!);
-    this.rows = { ...sums, series, firstTimeMs, firstSample: memory.uint32(firstRow.length) };
+    const sender = timeFrom.map((row) => (rows.sender?.[row] ?? 0) & STAMPS_END);
+    this.rows = {
+      ...sums,
+      ...(sender.some(Boolean) && { sender }),
+      series,
+      firstTimeMs,
+      firstSample: memory.uint32(firstRow.length),
+    };
     this.#sums = new StacktraceSums(stacktraceCount, memory);
     const count = (this.#batchValues = Math.min(batchValues, rows.firstSample[rows.count]!));
     this.#buffer = {

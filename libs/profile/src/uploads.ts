@@ -118,7 +118,7 @@ export class Uploads {
   }
 
   /**
-   * A rate without a duration lasts until its process's next upload is due. Later uploads play no
+   * A rate without a duration lasts for its process's upload interval. Later uploads play no
    * part, because a recording rule has counted the rate before they arrive.
    */
   #rateMs(upload: number): number {

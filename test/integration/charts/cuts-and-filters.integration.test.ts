@@ -1,5 +1,6 @@
 /* A profile's interval is its own, so no range, filter, plan or layout of blocks changes it. */
 import type { TimeSpan } from "@hearth/block";
+import { senderOfHash, STAMPS_END } from "@hearth/profile";
 import { type Random, seededRandom } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
@@ -22,7 +23,7 @@ const anySender = fc.record({
     fc.integer({ min: 1000, max: 6 * MINUTE_MS }),
   ),
   jitter: fc.constantFrom(0, 0.01, 0.5),
-  states: fc.constantFrom("nothing", "its interval", "15 s", "its age"),
+  states: fc.constantFrom("nothing", "its end", "its interval", "15 s", "its age"),
   workerCount: fc.constantFrom(1, 1, 3),
   /** The share of its profiles that have samples with the label `job`. */
   labeledShare: fc.constantFrom(0, 0.1, 0.7),
@@ -37,6 +38,7 @@ function between(random: Random, least: number, most: number): number {
 function rowsOf(senders: readonly Sender[], type: string, random: Random): RowSketch[] {
   let id = 0;
   return senders.flatMap(({ intervalMs, jitter, states, workerCount, labeledShare }, number) => {
+    const sender = senderOfHash(BigInt(1 + number)) + (states === "its end" ? STAMPS_END : 0);
     const reachMs = Math.min(40 * intervalMs, Math.max(20 * MINUTE_MS, 2 * intervalMs));
     const startsMs = Array.from(
       { length: workerCount },
@@ -49,9 +51,10 @@ function rowsOf(senders: readonly Sender[], type: string, random: Random): RowSk
           "its interval": intervalMs,
           "15 s": 15_000,
           "its age": timeMs - startMs,
+          "its end": 0,
           nothing: 0,
         };
-        const head = { id: id++, timeMs, durationMs: durationsMs[states], sender: 2 + 2 * number };
+        const head = { id: id++, timeMs, durationMs: durationsMs[states], sender };
         const labels = { __profile_type__: type, service_name: "shop", pod: `p${number}` };
         const row = (more = {}): RowSketch => ({
           ...head,
@@ -165,7 +168,10 @@ it(
       const rows = rowsOf(senders, CPU, random);
       let recorded = 0;
       for (const window of partsOf(cutsOf(random))) {
-        const arrived = rows.filter(({ timeMs }) => timeMs < window.endMs);
+        const arrived = rows.filter(
+          // A profile that is stamped with its end is in time only if the rule waits for it.
+          ({ timeMs, sender }) => timeMs < window.endMs + (sender! & STAMPS_END ? 5 * MINUTE_MS : 0),
+        );
         const { analysis } = await worldOf(LAYOUTS.segments(arrived));
         recorded += (await analysis.getGroupTotals(requestOf(CPU, window))).groups[0]?.total ?? 0;
       }
@@ -188,10 +194,10 @@ describe("a query of the minutes 0 to 10 opens", () => {
       want: [-20, 5],
     },
     {
-      name: "the earlier neighbors of rates without a duration",
+      name: "the rates without a duration that may reach into it, and their earlier neighbors",
       type: CPU,
       usualMs: 0,
-      want: [-8, -4, -1, 5],
+      want: [-8, -4, -1, 5, 12],
     },
     { name: "the neighbors of the snapshots that may reach into it", type: HEAP, want: [-8, -4, -1, 5] },
   ])("$name", async ({ type, durationsMs = {}, usualMs = 15_000, want }) => {

@@ -71,7 +71,7 @@ export async function store(
       id: 32 * Math.floor(time) + (process ?? number),
       timeMs: timeMsOf(time),
       durationMs: 1000 * duration,
-      ...(process !== undefined && { sender: 2 + 2 * process }),
+      ...(process !== undefined && { sender: 4 + 4 * process }),
       labels: { __profile_type__: type, service_name: "shop", ...labels },
       samples: [["main;work", BigInt(value)]],
     })),

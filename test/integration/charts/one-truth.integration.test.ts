@@ -1,13 +1,15 @@
 /* Simulates programs whose usage is known at every moment, and holds all views against that. */
 import { type TimeSpan } from "@hearth/block";
+import { senderOfHash, STAMPS_END } from "@hearth/profile";
 import { type Random, seededRandom } from "@hearth/runtime";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { CPU, HEAP } from "./fleet.ts";
-import { cpuViews, heapViews, ORIGIN_MS, outliers, sum, worldOf } from "./views.ts";
+import { START_MS } from "../../../services/query-frontend/test/fakes.ts";
+import { CPU, every, HEAP } from "./fleet.ts";
+import { cpuViews, heapViews, ORIGIN_MS, outliers, requestOf, STAGES, sum, worldOf } from "./views.ts";
 
 const WHOLE = { startMs: ORIGIN_MS + 7 * MINUTE_MS, endMs: ORIGIN_MS + 3.5 * HOUR_MS };
 
@@ -174,3 +176,38 @@ it.each([
   },
   300_000,
 );
+
+it.each(Object.keys(STAGES) as (keyof typeof STAGES)[])(
+  "a burst stays in its time if rates are stamped with their end, in %s",
+  async (stage) => {
+    // Its uploads fill two buckets of five minutes, so downsampling doesn't blur it.
+    const burst = { startMs: ORIGIN_MS + 69 * MINUTE_MS, endMs: ORIGIN_MS + 79 * MINUTE_MS };
+    const rows = every(MINUTE_MS, ORIGIN_MS, WHOLE.endMs).flatMap((endMs, tick) =>
+      [1, 2, 3].map((pod): RowSketch => {
+        const cpuMs = commonMs({ startMs: endMs - MINUTE_MS, endMs }, burst);
+        return {
+          id: 3 * tick + pod,
+          timeMs: endMs,
+          durationMs: 0,
+          sender: senderOfHash(BigInt(pod)) + STAMPS_END,
+          labels: { __profile_type__: CPU, service_name: "shop", pod: `p${pod}` },
+          samples: [["main", BigInt(1 + 1e6 * cpuMs)]],
+        };
+      }),
+    );
+    const world = await worldOf(rows, stage);
+    expect(outliers(await cpuViews(world, burst, 600), 3 * 600)).toEqual([]);
+  },
+);
+
+it("a first upload without a length is not divided by the moment that has passed since", async () => {
+  const labels = { __profile_type__: CPU, service_name: "shop" };
+  const samples = [["main", 3_000_000_000n]] as const;
+  const nowMs = START_MS + HOUR_MS;
+  const { analysis } = await worldOf(
+    [{ id: 1, timeMs: nowMs - 500, durationMs: 0, labels, samples }],
+    "segments",
+  );
+  const range = { startMs: START_MS, endMs: nowMs };
+  expect((await analysis.listTopFunctions(requestOf(CPU, range))).totalAmount).toBeCloseTo(3 / 15);
+});

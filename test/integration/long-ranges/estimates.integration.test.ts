@@ -361,6 +361,8 @@ describe("summed rows agree with single ones", () => {
           differences(result, await call({ headers: EXACT }), {
             ...MEASURED,
             ...(selection.type === HEAP && { total: 0.01, profileCount: 0.01 }),
+            // These always include the heap, whose sums weight each snapshot by its duration.
+            profileTypes: 1e-4,
             firstMs,
             lastMs: 0,
           }),

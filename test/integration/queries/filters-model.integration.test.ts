@@ -3,6 +3,7 @@
 import { create } from "@bufbuild/protobuf";
 import { functionIdentity } from "@hearth/analysis";
 import { blockMetaToWire } from "@hearth/block";
+import { senderOfHash } from "@hearth/profile";
 import { InvokeRequestSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService, ListedProfileSchema } from "@hearth/proto/hearth/v1";
 import { ResponseLimit } from "@hearth/runtime";
@@ -52,7 +53,7 @@ const profile = fc.record({
 });
 const rarely = <T>(items: T[]): fc.Arbitrary<T[]> =>
   fc.oneof({ weight: 3, arbitrary: fc.constant<T[]>([]) }, fc.subarray(items, { maxLength: 2 }));
-const scenarios = fc.record({
+const anyScenario = fc.record({
   // A pod sends at most one profile per interval.
   profiles: fc.uniqueArray(profile, { minLength: 1, selector: ({ tick, pod }) => pod + tick }),
   type: fc.constantFrom(CPU, HEAP),
@@ -65,7 +66,8 @@ const scenarios = fc.record({
   spans: rarely([1, 2, 3]),
   ids: rarely([1, 2, 3]),
 });
-type Scenario = typeof scenarios extends fc.Arbitrary<infer T> ? T : never;
+type Scenario = typeof anyScenario extends fc.Arbitrary<infer T> ? T : never;
+const scenarios = anyScenario.map((drawn) => (drawn.type === HEAP ? withoutPauses(drawn) : drawn));
 
 it("filtered totals agree with a slow model, however the profiles are stored", async () => {
   const property = fc.asyncProperty(scenarios, async (scenario) => {
@@ -86,7 +88,7 @@ it("filtered totals agree with a slow model, however the profiles are stored", a
 }, 120_000);
 
 it("histories agree with a slow model, however the profiles are stored", async () => {
-  const property = fc.asyncProperty(scenarios.map(withoutPauses), async (scenario) => {
+  const property = fc.asyncProperty(scenarios, async (scenario) => {
     const { client, request } = await stored(scenario);
     const { kept } = model(scenario);
     const stepMs = BigInt(scenario.stepMs);
@@ -174,7 +176,7 @@ it("downsampling keeps the totals of functions, and each sum can still be opened
   await fc.assert(property, { numRuns: costlyRuns(25) });
 }, 120_000);
 
-/** Among so few profiles, a pause would count as a longer interval, unlike in the model. */
+/** A snapshot holds through a pause, unlike in the model. */
 function withoutPauses(scenario: Scenario): Scenario {
   const profiles = [...Map.groupBy(scenario.profiles, ({ pod }) => pod).values()].flatMap((own) => {
     const first = Math.min(...own.map(({ tick }) => tick));
@@ -187,6 +189,7 @@ function rowsOf({ profiles, type }: Scenario): RowSketch[][] {
   return profiles.map(({ tick, pod, threads }, i) =>
     threads.map((samples, thread) => ({
       id: i + 1,
+      sender: senderOfHash(BigInt(pod.charCodeAt(0))),
       timeMs: START_MS + tick * INTERVAL_MS,
       labels: { __profile_type__: type, pod, service_name: "shop", thread: `t${thread}` },
       samples,

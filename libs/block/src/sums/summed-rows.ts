@@ -17,6 +17,8 @@ import {
   seriesKey,
   SharedProfiles,
   type SentRows,
+  STAMPS_END,
+  stampsEnd,
   type TypedRows,
 } from "@hearth/profile";
 import { MAX_EFFECTIVE_DURATION_MS } from "@hearth/profile/cadence";
@@ -51,6 +53,7 @@ export interface BuiltSums extends ProfileRows {
 
 interface Sum {
   readonly series: number;
+  readonly stampsEnd: boolean;
   firstMs: number;
   lastMs: number;
   /** The total is `high * WORD + low`. */
@@ -80,7 +83,12 @@ export function isWorkloadOrVersionLabel(name: string): boolean {
  * close to a multiple of it, so jitter doesn't split sums.
  */
 export const DURATION_BUCKET_MS = 22_000;
-const DURATION_BUCKET_COUNT = Math.ceil(MAX_EFFECTIVE_DURATION_MS / DURATION_BUCKET_MS);
+const TIMING_COUNT = timingOf(MAX_EFFECTIVE_DURATION_MS, true) + 1;
+
+/** Returns a number that is the same for profiles whose intervals are alike enough to share a sum. */
+export function timingOf(durationMs: number, isStampedAtEnd: boolean): number {
+  return 2 * Math.floor(durationMs / DURATION_BUCKET_MS) + Number(isStampedAtEnd);
+}
 
 /**
  * @param dataset.resolutionMs - the interval that compaction has summed the rows over, if any.
@@ -129,9 +137,9 @@ export class RowSummer {
     for (const row of selected) {
       const series = seriesOf(rows.series[row]!);
       const { effectiveDurationMs, isGauge } = intervals.at(row);
-      const kind = series * DURATION_BUCKET_COUNT + Math.floor(effectiveDurationMs / DURATION_BUCKET_MS);
+      const kind = series * TIMING_COUNT + timingOf(effectiveDurationMs, stampsEnd(rows, row));
       const key = (keys[row] = this.#keys.intern(kind, (rows.timeMs[row]! / this.#intervalMs) >>> 0));
-      const sum = (this.#sums[key] ??= emptySum(series));
+      const sum = (this.#sums[key] ??= emptySum(series, stampsEnd(rows, row)));
       sum.firstMs = Math.min(sum.firstMs, (rows.firstTimeMs ?? rows.timeMs)[row]!);
       sum.lastMs = Math.max(sum.lastMs, rows.timeMs[row]!);
       const low = sum.low + rows.total.low[row]!;
@@ -173,6 +181,7 @@ export class RowSummer {
       series: keys.map(rankOf),
       timeMs: Float64Array.from(sums, ({ lastMs }) => lastMs),
       firstTimeMs: Float64Array.from(sums, ({ firstMs }) => firstMs),
+      sender: Uint32Array.from(sums, (sum) => (sum.stampsEnd ? STAMPS_END : 0)),
       total,
       durationNanos: Float64Array.from(
         sums,
@@ -229,9 +238,10 @@ function weightedLow({ low, high, area, durationSumMs, rowProfiles }: Sum): numb
   return area > 0 && high === 0 ? Math.min(WORD - 1, Math.round(area / (durationSumMs / rowProfiles))) : low;
 }
 
-function emptySum(series: number): Sum {
+function emptySum(series: number, isStampedAtEnd: boolean): Sum {
   return {
     series,
+    stampsEnd: isStampedAtEnd,
     firstMs: Infinity,
     lastMs: -Infinity,
     low: 0,

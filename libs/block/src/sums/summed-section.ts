@@ -10,6 +10,7 @@ import {
   meanDurationMs,
   type ProfileRows,
   type RowColumns,
+  stampsEnd,
 } from "@hearth/profile";
 import { NEIGHBOR_MS } from "@hearth/profile/cadence";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
@@ -19,11 +20,11 @@ import { decodeSeriesSection, encodeSeriesSection } from "../sections/series-sec
 import type { BlockKind } from "../block-kind.ts";
 import {
   type BuiltSums,
-  DURATION_BUCKET_MS,
   emptyColumns,
   isWorkloadOrVersionLabel,
   measureRows,
   RowSummer,
+  timingOf,
   typedRows,
 } from "./summed-rows.ts";
 
@@ -130,6 +131,7 @@ export function encodeSummedRows(
   column((row) => rows.summed!.rowProfiles[row]!);
   column((row) => rows.summed!.setProfiles[row]!);
   column((row) => meanDurationMs(rows, row));
+  column((row) => rows.sender![row]!);
 
   writer.uint(hashes.length);
   for (const [i, hash] of hashes.entries())
@@ -167,6 +169,7 @@ export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedP
     total,
     summed,
     durationNanos: column(),
+    sender: new Uint32Array(column()),
   };
   const hashes = column(reader.count());
   reader.end();
@@ -183,7 +186,7 @@ export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedP
     rows.durationNanos[row]! *= 1e6 * summed.rowProfiles[row]!;
     // Make up IDs that are equal for sums with profiles in common, as `ProfileCounter` expects.
     ids[4 * row] = timeMs[row]! / SUMMED_INTERVALS_MS[kind];
-    ids[4 * row + 1] = meanDurationMs(rows, row) / DURATION_BUCKET_MS;
+    ids[4 * row + 1] = timingOf(meanDurationMs(rows, row), stampsEnd(rows, row));
     ids[4 * row + 2] = fingerprints[2 * linkedSeries[row]!]!;
     ids[4 * row + 3] = fingerprints[2 * linkedSeries[row]! + 1]!;
   }

@@ -78,6 +78,14 @@ describe("PlacementRouter", () => {
     expect(shards()).toEqual(shards());
   });
 
+  it("keeps the snapshots of a series in one shard, even in a skewed service", () => {
+    const writers = cluster(8);
+    const router = routerOver(() => writers);
+    router.setRules([{ tenant: TENANT, service: "api", shardCount: 6, isSkewed: true }]);
+    const snapshots = batches.map((batch) => ({ ...batch, fingerprint: 1n, hasGauges: true }));
+    expect(new Set(snapshots.map((batch) => router.route(TENANT, batch).shard)).size).toBe(1);
+  });
+
   it("uses new writers, but ignores an empty list once writers are known", () => {
     let writers: readonly KnownWriter[] = [];
     const router = routerOver(() => writers);

@@ -46,12 +46,14 @@ export class PlacementRouter implements Router {
     this.#rules = new Map(rules.map((rule) => [`${rule.tenant}/${rule.service}`, rule]));
   }
 
-  route(tenant: string, { serviceName, fingerprint, columns }: Batch): ShardWriters {
+  route(tenant: string, { serviceName, fingerprint, hasGauges, columns }: Batch): ShardWriters {
     this.#updateSlots(this.#knownWriters());
     if (this.#slots.slotCount === 0) {
       throw unavailable("no segment writer is known");
     }
-    const policy = policyOf(this.#limits.limitsFor(tenant), this.#rules.get(`${tenant}/${serviceName}`));
+    const usual = policyOf(this.#limits.limitsFor(tenant), this.#rules.get(`${tenant}/${serviceName}`));
+    // A snapshot holds until the next one, which compaction looks for only in the same shard.
+    const policy: PlacementPolicy = hasGauges ? { ...usual, balancing: "fingerprint" } : usual;
     const randomUnit = policy.balancing === "round-robin" ? profileIdFraction(columns) : 0;
     const { shard, slots } = place(
       { tenant: hashKey(tenant), dataset: hashKey(serviceName), fingerprint },

@@ -1,4 +1,5 @@
 import { labelValue } from "@hearth/labels";
+import { isGauge } from "@hearth/labels/known-types";
 import { encodeProfileColumns, withSourceVersion, type ProfileColumns } from "@hearth/profile";
 import { stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
 
@@ -11,6 +12,8 @@ export interface Batch {
   readonly serviceName: string;
   /** The fingerprint of the batch's first series, used to choose among the service's shards. */
   readonly fingerprint: bigint;
+  /** Whether it has snapshots, such as those of a live heap. */
+  readonly hasGauges?: boolean;
   readonly columns: Uint8Array;
 }
 
@@ -49,6 +52,7 @@ export function encodeBatches(
     .map(({ serviceName, profile }) => ({
       serviceName,
       fingerprint: profile.series[0]?.fingerprint ?? 0n,
+      hasGauges: profile.series.some(({ labels }) => isGauge(labelValue(labels, "__profile_type__"))),
       rowCount: profile.rows.count,
       labelNames: labelNamesOf(profile),
       profileTypes: [...new Set(profile.series.map(({ labels }) => labelValue(labels, "__profile_type__")))],

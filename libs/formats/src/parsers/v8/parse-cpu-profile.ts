@@ -12,9 +12,12 @@ const json = new JsonReader("cpuprofile");
 
 /** V8's default sampling interval, which is assumed if a file has no times at all. */
 const DEFAULT_INTERVAL_MICROS = 1000;
-/** A gap between two samples includes a wait if it is this many times as long as a short one. */
+/** A gap between two samples includes a wait if it is this many times as long as the usual one. */
 const MIN_WAIT_FACTOR = 2;
-/** A short gap is one at this quantile, because in a quiet program most gaps are waits. */
+/**
+ * In a quiet program, most gaps are waits. So we look for the usual gap among those that are at most
+ * four times as long as the one at this quantile.
+ */
 const SHORT_GAP_QUANTILE = 0.01;
 
 /**
@@ -176,9 +179,11 @@ function withoutWaits(gaps: readonly number[]): readonly number[] {
   const sorted = Float64Array.from(gaps.filter((gap) => gap > 0)).sort();
   const shortMicros = sorted[Math.floor(SHORT_GAP_QUANTILE * sorted.length)];
   if (shortMicros === undefined) return gaps;
-  const usual = sorted.filter((gap) => gap <= MIN_WAIT_FACTOR * shortMicros);
+  const short = sorted.filter((gap) => gap <= MIN_WAIT_FACTOR ** 2 * shortMicros);
+  const longestMicros = MIN_WAIT_FACTOR * short[(short.length - 1) >> 1]!;
+  const usual = sorted.filter((gap) => gap <= longestMicros);
   const meanMicros = usual.reduce((total, gap) => total + gap) / usual.length;
-  return gaps.map((gap) => (gap > MIN_WAIT_FACTOR * shortMicros ? meanMicros : gap));
+  return gaps.map((gap) => (gap > longestMicros ? meanMicros : gap));
 }
 
 /** Estimates the interval between samples if the file has no time deltas for them. */

@@ -13,7 +13,7 @@ import {
 } from "@hearth/formats/otlp";
 import type { Label, Labels } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
-import { isPreciseTime } from "@hearth/profile";
+import { isPreciseTime, STAMPS_END } from "@hearth/profile";
 import type { ReportedProfile } from "../../arrivals/report.ts";
 import { encodeBatches, type PreparedBatch } from "../batch.ts";
 import { evaluatorOf, type MeteringTask } from "../metering/usage-groups.ts";
@@ -247,10 +247,11 @@ function withinWindow(
 
 function withCoveredTime(profile: ConvertedProfile, limits: PrepareLimits): ConvertedProfile {
   const { header, knownSender: sender } = profile;
-  const { timeNanos } = coveredTime(
+  const { timeNanos, isEnd } = coveredTime(
     { timeNanos: header.timeNanos, durationNanos: BigInt(header.durationNanos) },
     { sender, sampleTypes: header.sampleTypes.map(({ type }) => type), limits },
   );
+  if (isEnd) return { ...profile, header: { ...header, sender: header.sender + STAMPS_END } };
   return timeNanos === header.timeNanos ? profile : { ...profile, header: { ...header, timeNanos } };
 }
 

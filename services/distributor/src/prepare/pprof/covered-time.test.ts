@@ -1,3 +1,4 @@
+import { stampsEnd } from "@hearth/profile";
 import { buildPprof } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
@@ -10,8 +11,8 @@ const SCRAPED = { ...scope("scrape"), instance: "10.0.0.7:6060" };
 /** Alloy subtracts the previous scrape, keeps the later time, and states their distance. */
 const DELTA = { __delta__: "false", instance: "10.0.0.7:6060" };
 
-/** Pushes a profile that is stamped now. Returns its start after now and its length, in seconds. */
-function covered(types: string[], seconds: number, labels: object, changes: InputChanges = {}): number[] {
+/** Pushes a profile that is stamped now. Returns its time after now and its length, in seconds. */
+function covered(types: string[], seconds: number, labels: object, changes: InputChanges = {}): unknown[] {
   const body = buildPprof({
     sampleTypes: types.map((type) => [type, "count"]),
     samples: [{ stack: [{ name: "main" }], values: types.map(() => 1) }],
@@ -20,7 +21,8 @@ function covered(types: string[], seconds: number, labels: object, changes: Inpu
   });
   const all = { __name__: "any", service_name: "shop", ...labels };
   const { rows } = prepared(body, { ...changes, labels: all }).services[0]!.profile;
-  return [(rows.timeMs[0]! - Number(nowNanos / 1_000_000n)) / 1000, rows.durationNanos[0]! / 1e9];
+  const times = [(rows.timeMs[0]! - Number(nowNanos / 1_000_000n)) / 1000, rows.durationNanos[0]! / 1e9];
+  return stampsEnd(rows, 0) ? [...times, "ends"] : times;
 }
 
 describe("a profile from Alloy", () => {
@@ -29,7 +31,7 @@ describe("a profile from Alloy", () => {
     { name: "locks", types: LOCKS, labels: { ...SCRAPED, ...DELTA }, seconds: 15, want: [-15, 15] },
     { name: "allocations without a scope", types: MEMORY, labels: DELTA, seconds: 60, want: [-60, 60] },
     { name: "locks requested with seconds", types: LOCKS, labels: SCRAPED, seconds: 14, want: [-14, 14] },
-    { name: "godeltaprof", types: MEMORY, labels: SCRAPED, seconds: 0, want: [-15, 0] },
+    { name: "godeltaprof", types: MEMORY, labels: SCRAPED, seconds: 0, want: [0, 0, "ends"] },
     { name: "CPU time", types: ["samples", "cpu"], labels: SCRAPED, seconds: 14, want: [0, 14] },
     { name: "goroutines", types: ["goroutine"], labels: SCRAPED, seconds: 0, want: [0, 0] },
     {
@@ -39,7 +41,7 @@ describe("a profile from Alloy", () => {
       seconds: 60,
       want: [0, 60],
     },
-    { name: "eBPF", types: ["cpu"], labels: scope("ebpf"), seconds: 0, want: [-15, 0] },
+    { name: "eBPF", types: ["cpu"], labels: scope("ebpf"), seconds: 0, want: [0, 0, "ends"] },
   ])("covers the right time: $name", ({ types, seconds, labels, want }) => {
     expect(covered(types, seconds, labels)).toEqual(want);
   });

@@ -21,6 +21,8 @@ export interface CoveredTime {
   readonly timeNanos: bigint;
   /** 0 if it is unknown. */
   readonly durationNanos: bigint;
+  /** Whether `timeNanos` is still the end. Queries then date it back by the duration that they infer. */
+  readonly isEnd?: boolean;
 }
 
 export interface TimeContext {
@@ -56,9 +58,8 @@ export function coveredTime(own: CoveredTime, context: TimeContext): CoveredTime
     (rule === "until" && window !== undefined && isNearEnd(timeNanos, window));
   if (durationNanos <= 0n && window && (isEnd || timeNanos === window.timeNanos)) return window;
   if (!isEnd || !hasTime) return stated;
-  const lengthNanos =
-    durationNanos > 0n ? durationNanos : BigInt(sender?.defaultIntervalMs ?? 0) * 1_000_000n;
-  return { timeNanos: startOf({ timeNanos, durationNanos: lengthNanos }, limits), durationNanos };
+  if (durationNanos <= 0n) return { ...stated, isEnd };
+  return { timeNanos: startOf(stated, limits), durationNanos };
 }
 
 /**

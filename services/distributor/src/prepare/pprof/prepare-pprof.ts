@@ -23,6 +23,7 @@ import {
   profileIdOf,
   SCRAPE_ID_PREFIX,
   senderOf,
+  STAMPS_END,
   type ProfileHeader,
   type TypeAndUnit,
 } from "@hearth/profile";
@@ -167,7 +168,7 @@ function prepare(
   const named = labelsToStore(receivedLabels, metering);
   if (named === undefined) return emptyResult(metering, { labels: receivedLabels, pprof, payload });
   if (metering?.action === "strip") stripSamples(profile);
-  const { timeNanos, durationNanos, ...normalized } = checkAndNormalize(profile, named, input, {
+  const { timeNanos, durationNanos, isEnd, ...normalized } = checkAndNormalize(profile, named, input, {
     sender,
     demangle,
   });
@@ -182,10 +183,11 @@ function prepare(
   );
   const weigh = (): Float64Array => weighLabelSets(profile, selected.samples, sampleLabels, types);
   const split = splitSamples({ ...sampleLabels, labels: seriesLabels, weigh, relabeling, limits });
+  const senderLabels = limits.sumsSessions ? reduceSessionId(receivedLabels, 0) : receivedLabels;
   const header = headerOf(profile, types, {
     timeNanos,
     durationNanos: Math.max(0, Number(durationNanos)),
-    sender: senderOf(limits.sumsSessions ? reduceSessionId(receivedLabels, 0) : receivedLabels),
+    sender: senderOf(senderLabels) + (isEnd ? STAMPS_END : 0),
     profileId: profileIdOf({
       tenant: input.tenant,
       labels,
@@ -262,9 +264,9 @@ function checkAndNormalize(
 ): NormalizeResult & CoveredTime & { readonly truncatedStacks: number } {
   const { limits, ingest, nowNanos } = input;
   const context = { sender, sampleTypes: sampleTypeNames(profile), ingest, limits };
-  const { timeNanos: startNanos, durationNanos } = coveredTime(profile.pprof, context);
+  const covered = coveredTime(profile.pprof, context);
   checkNotEmpty(profile);
-  const timeNanos = checkTime(startNanos, labels, { nowNanos, ...limits });
+  const timeNanos = checkTime(covered.timeNanos, labels, { nowNanos, ...limits });
   checkLimits(profile, labels, limits);
   const truncatedStacks = truncateStacks(profile, limits.maxProfileStacktraceDepth);
   const normalized = normalizePprof(profile, {
@@ -272,7 +274,7 @@ function checkAndNormalize(
     language: sender?.language,
     demangle,
   });
-  return { timeNanos, durationNanos, truncatedStacks, ...normalized };
+  return { ...covered, timeNanos, truncatedStacks, ...normalized };
 }
 
 function headerOf(

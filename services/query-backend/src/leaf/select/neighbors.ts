@@ -79,7 +79,7 @@ export class Neighbors {
     const { timeMs, series } = selection.rows;
     const toInfer = stated
       .rowsToInfer(selection.selected)
-      .filter((row) => timeMs[row]! <= range.endMs && stated.latestEndMs(row) > range.startMs);
+      .filter((row) => stated.earliestStartMs(row) <= range.endMs && stated.latestEndMs(row) > range.startMs);
     if (toInfer.length === 0) return { intervals: stated };
     // A query may use another name for a profile type than the one that is stored.
     const typed = typedRows({ index: await source.series(signal), rows: selection.rows });

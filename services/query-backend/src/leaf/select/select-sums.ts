@@ -2,6 +2,7 @@ import {
   DURATION_BUCKET_MS,
   hashesIntersect,
   hasSection,
+  mayInferDurations,
   SUMMED_INTERVALS_MS,
   type SummedKind,
   type SummedRows,
@@ -9,7 +10,7 @@ import {
 import type { CompiledDeletion, DeletedRanges } from "@hearth/block/deletions";
 import { withQueriedProfileNames, selectSeries } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
-import { meanDurationMs, type RowColumns } from "@hearth/profile";
+import { meanDurationMs, type RowColumns, stampsEnd } from "@hearth/profile";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { PairInterner } from "@hearth/symbols";
 
@@ -67,6 +68,7 @@ export class SumSelector {
   async ofBlock(source: DatasetSource, signal: AbortSignal): Promise<WholeMinutes | undefined> {
     const { startMs, endMs } = this.#request;
     const range = { startMs: minuteOf(startMs) * MINUTE_MS, endMs: (minuteOf(endMs) + 1) * MINUTE_MS - 1 };
+    if (this.#lackedNeighbors(source)) return undefined;
     try {
       const sums = await this.#select(source, "minutes", range, signal);
       return sums && !(await this.#mayHaveDuplicates(source, signal))
@@ -109,6 +111,22 @@ export class SumSelector {
     };
   }
 
+  /**
+   * The durations in a dataset's sums were inferred from its own uploads. They are too long if other
+   * uploads of the same senders came between those, but are stored elsewhere: they were late, say.
+   */
+  #lackedNeighbors({ meta, serviceKey, blockPosition }: DatasetSource): boolean {
+    const { blocks, kinds } = this.#request;
+    if (!mayInferDurations(meta, blocks[blockPosition]!.kind, kinds)) return false;
+    // A dataset also overlaps the next one a little, since senders are not in step.
+    return (this.#byService.get(serviceKey) ?? []).some(
+      ({ meta: other }) =>
+        other !== meta &&
+        other.minTimeMs < meta.maxTimeMs - MINUTE_MS &&
+        other.maxTimeMs > meta.minTimeMs + MINUTE_MS,
+    );
+  }
+
   async #mayHaveDuplicates(source: DatasetSource, signal: AbortSignal): Promise<boolean> {
     const { minTimeMs, maxTimeMs } = source.meta;
     for (const other of this.#byService.get(source.serviceKey)!) {
@@ -129,11 +147,12 @@ function wholeMinutes(sums: Selection, { startMs, endMs, proration }: LeafReques
   const partialMinutes = new Set<number>();
   const touching = sums.selected.filter((row) => {
     const [firstMs, lastMs] = [rows.firstTimeMs![row]!, rows.timeMs[row]!];
-    // The latest time that the last profile in this sum may cover.
-    const reachMs = lastMs + meanDurationMs(rows, row) + DURATION_BUCKET_MS;
+    // The earliest and the latest time that the profiles in this sum may cover.
+    const longestMs = meanDurationMs(rows, row) + DURATION_BUCKET_MS;
+    const [fromMs, reachMs] = [firstMs - (stampsEnd(rows, row) ? longestMs : 0), lastMs + longestMs];
     if (lastMs < startMs || firstMs > endMs) return false;
-    if (proration && (reachMs <= proration.startMs || firstMs > proration.endMs)) return false;
-    const isInside = !proration || (firstMs > proration.startMs && reachMs <= proration.endMs);
+    if (proration && (reachMs <= proration.startMs || fromMs > proration.endMs)) return false;
+    const isInside = !proration || (fromMs > proration.startMs && reachMs <= proration.endMs);
     if (!isInside || firstMs < startMs || lastMs >= endMs) partialMinutes.add(minuteOf(lastMs));
     return true;
   });

@@ -20,11 +20,12 @@ const rowsOf = (durationMs: number): RowSketch[] =>
     })),
   );
 
+// Without a duration, the first profile and the lone last one cover no time.
 describe.each([60_000, 0])("the runs of profiles that state a duration of %d ms", (durationMs) => {
   it.each([
     { level: 4, want: ["0-7 1", "39-40 1"] },
     { level: 5, want: ["0-5 1", "5-10 0.4", "35-40 0.2"] },
-    { level: 6, want: ["0-60 0.2"] },
+    { level: 6, want: [durationMs > 0 ? "0-60 0.2" : "0-60 0.1"] },
   ])("show their gaps at level $level", async ({ level, want }) => {
     const blocks = await mergedOnce(await mergedTo(3, [segment(rowsOf(durationMs), 0)]), level);
     const { reports } = await runQueries(blocks, {

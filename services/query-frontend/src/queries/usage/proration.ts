@@ -11,7 +11,7 @@ import {
   type Usage,
 } from "@hearth/analysis/usage";
 import { kindOfLevel } from "@hearth/block";
-import { MAX_EFFECTIVE_DURATION_MS } from "@hearth/profile/cadence";
+import { DEFAULT_INTERVAL_MS, MAX_EFFECTIVE_DURATION_MS } from "@hearth/profile/cadence";
 
 import { QueryWarnings } from "../../query-context.ts";
 import type { MergeCall } from "../../merge/merger.ts";
@@ -47,8 +47,8 @@ export function overlapWith(range: QueryRange): Proration {
  * Makes a selection count each profile by its share within the range. A span or trace counts whole
  * if its profile overlaps the range, and a profile that is asked for by ID if its timestamp is in it.
  *
- * An uploaded profile without a time is stored as if it began at its upload, so a range that ends
- * now also counts the part of it that lies in the future.
+ * A file that was uploaded with `from=now` reaches into the future, so a range that ends now also
+ * counts that part of it.
  */
 export function withProration<Selection extends UsageQuery>(
   { clock }: QueryFrontend,
@@ -98,10 +98,16 @@ export async function fetchRateDuration(
     const first = await fetchFirstProfiles(frontend, oldestMs, call);
     startMs = Math.max(startMs, Math.min(oldestMs, first?.firstMs ?? Infinity));
     // Without this, a 30 s profile that was uploaded a second ago would show as 30 cores.
-    if (first && first.endMs > nowMs && endsNow(range, nowMs)) endMs = first.endMs;
+    const firstEndMs = first ? assumedEndOf(first) : -Infinity;
+    if (firstEndMs > nowMs && endsNow(range, nowMs)) endMs = firstEndMs;
   }
   if (endMs <= startMs) [startMs, endMs] = [range.startMs, range.endMs + 1];
   return { ratesFromMs: startMs, divisorMs: endMs - startMs };
+}
+
+/** A profile without a length counts in one millisecond, although it surely took longer. */
+function assumedEndOf({ firstMs, endMs }: Record<"firstMs" | "endMs", number>): number {
+  return endMs > firstMs + 1 ? endMs : firstMs + DEFAULT_INTERVAL_MS;
 }
 
 /** Fetches the usage of one group, which is small enough to decode on the main thread. */

@@ -1,6 +1,7 @@
 import type { LabelTotalsReport, TimeGrid } from "@hearth/analysis";
 
 import { query, type Scope } from "../queries.ts";
+import { grafanaDividesByStep } from "./grafana-rule.ts";
 import type { Period } from "./truth.ts";
 
 /** The first is Grafana's shortest step, and the second is no multiple of any upload interval. */
@@ -45,7 +46,7 @@ export async function fetchTotals(scope: Scope, signal: AbortSignal): Promise<La
   return (await query(scope, method, { labelSelector: selectorOf(scope) }, signal)) as LabelTotalsReport;
 }
 
-/** Grafana names no aggregation. It divides a rate by the step, and draws a level as it comes. */
+/** Grafana names no aggregation, and decides by the type's ID whether to divide by the step. */
 async function fetchGrafana(
   scope: Scope,
   type: ViewedType,
@@ -57,9 +58,12 @@ async function fetchGrafana(
     series?: { points?: { timestamp: string; value?: number }[] }[];
   };
   const values = new Map(series?.[0]?.points?.map(({ timestamp, value = 0 }) => [Number(timestamp), value]));
+  const isDivided = grafanaDividesByStep(type.profileType);
   const points = [];
   for (let toMs = scope.startUnixMs; toMs <= scope.endUnixMs; toMs += step * 1000) {
-    const value = (values.get(toMs) ?? NaN) / (type.isLevel ? 1 : step);
+    const drawn = (values.get(toMs) ?? NaN) / (isDivided ? step : 1);
+    // A rate that Grafana leaves undivided is read as the amount in one step.
+    const value = type.isLevel || isDivided ? drawn : drawn / step;
     points.push({ fromMs: toMs - step * 1000, toMs, value });
   }
   return { name: `Grafana at ${step} s`, points };

@@ -1,4 +1,6 @@
-import type { GoldenResponse } from "./golden-case.ts";
+import { compareBytes, parseProfileType } from "@hearth/labels";
+
+import { type GoldenResponse, loadGoldenCase } from "./golden-case.ts";
 import { withJoinedCallees } from "./joined-callees.ts";
 import { withSpeedscopeSources } from "./speedscope-sources.ts";
 
@@ -8,11 +10,17 @@ export interface Difference {
   readonly better: GoldenResponse;
 }
 
+const HEAP_BYTES = "memory:inuse_space:bytes:space:bytes";
+const HEAP_OBJECTS = "memory:inuse_objects:count:space:bytes";
+
 /**
  * All deliberate differences from Pyroscope's recorded responses, keyed by `<case>/<step id>`. Each
  * is explained for users in `docs/reference/differences.md`.
  */
 export const differences: Readonly<Record<string, Difference>> = {
+  "formats-folded-units/types": withHeapIds("formats-folded-units", [HEAP_OBJECTS, HEAP_BYTES]),
+  "formats-speedscope-sampled/types": withHeapIds("formats-speedscope-sampled", [HEAP_BYTES]),
+  "formats-trie-binary/types": withHeapIds("formats-trie-binary", [HEAP_OBJECTS]),
   "errors-push/type-with-dash": {
     reason: "some agents send sample types such as cpu-time; they are stored with underscores",
     better: { status: 200, contentType: "application/json", body: {} },
@@ -36,4 +44,18 @@ function speedscopeSources(name: string, ids: readonly string[]): Record<string,
   return Object.fromEntries(
     ids.map((id) => [`${name}/${id}`, { reason, better: withSpeedscopeSources(name, id) }]),
   );
+}
+
+/** Adds `ids` to the list of profile types that a case has recorded. */
+function withHeapIds(name: string, ids: readonly string[]): Difference {
+  const recorded = loadGoldenCase(name).responses.get("types")!;
+  const profileTypes = [
+    ...(recorded.body as { profileTypes: { ID: string }[] }).profileTypes,
+    ...ids.map((ID) => ({ ID, ...parseProfileType(ID) })),
+  ].sort((a, b) => compareBytes(a.ID, b.ID));
+  return {
+    reason:
+      "live heaps are also offered under Go's IDs, the only ones that Grafana does not divide by the step",
+    better: { ...recorded, body: { profileTypes } },
+  };
 }

@@ -12,6 +12,7 @@ import {
 } from "@hearth/analysis";
 import { between, mean, median, present, sum } from "@hearth/analysis/statistics";
 import { VERSION_LABELS } from "@hearth/labels/identity";
+import { commonTypeId } from "@hearth/labels/known-types";
 
 import { type ChangeEvent, type ChangeReport, type ServiceChanges } from "./changes/change-report.ts";
 import { fleetTrend, MIN_FLEET_SIZE, type Timeline, timelineOf, without } from "./changes/timeline.ts";
@@ -164,8 +165,9 @@ function withOneFindingPerCause(services: readonly ServiceChanges[]): ServiceCha
   return services.map((changes) => ({ ...changes, events: changes.events.flatMap(displayed) }));
 }
 
+/** A live heap has two IDs. Its checks and findings use one of them, so that they exist once. */
 function typeOf({ labels }: LabeledUsage, { profileTypeId }: ChangeOptions): string {
-  return labels["__profile_type__"] ?? profileTypeId;
+  return commonTypeId(labels["__profile_type__"] ?? profileTypeId);
 }
 
 /** @param kind - undefined for a type that the request has named, which is examined in full. */

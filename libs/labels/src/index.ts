@@ -35,14 +35,15 @@ export {
 export { MatcherBudget, MAX_MATCHING_STEPS } from "./matcher-budget.ts";
 export { compilePattern, compileSearch } from "./pattern.ts";
 export {
+  aliasValue,
   formatProfileType,
   FORMER_CPU_NAME,
-  formerValue,
   parseProfileType,
   REPLACED_NAME_LABEL,
-  selectsFormerName,
+  selectsAlias,
   STORED_CPU_NAME,
   storedTypeName,
+  withHeapAliases,
   type NameMatcher,
   type ProfileType,
 } from "./profile-type.ts";

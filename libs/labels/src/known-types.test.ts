@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "@jest/globals";
 
-import { idPattern, isGauge, knownType, KNOWN_TYPES } from "./known-types.ts";
+import { commonHeapId, idPattern, isGauge, knownType, KNOWN_TYPES } from "./known-types.ts";
 
 it.each([
   ["process_cpu:cpu:nanoseconds:cpu:nanoseconds", "rate"],
@@ -23,6 +23,21 @@ it.each([
   ["", "unknown"],
 ])("classifies %s as %s", (id, want) => {
   expect([Boolean(knownType(id)) && !isGauge(id), isGauge(id)]).toEqual([want === "rate", want === "gauge"]);
+});
+
+it.each([
+  ["memory:inuse_space:bytes:inuse_space:bytes", "memory:inuse_space:bytes:space:bytes"],
+  ["memory:inuse_bytes:bytes::", "memory:inuse_space:bytes:space:bytes"],
+  ["memory:space:bytes:space:bytes", "memory:inuse_space:bytes:space:bytes"],
+  ["process_cpu:inuse_objects:count:cpu:nanoseconds", "memory:inuse_objects:count:space:bytes"],
+  ["memory:inuse_space:bytes:space:bytes", undefined],
+  ["memory:inuse_space:kilobytes::", undefined],
+  ["memory:live_bytes:bytes:objects:count", undefined],
+  ["memory:live:count:objects:count", undefined],
+  ["memory:alloc_space:bytes::", undefined],
+  ["binary:size:bytes::", undefined],
+])("also offers %s as %s", (id, want) => {
+  expect(commonHeapId(id)).toBe(want);
 });
 
 it("has each spelling once", () => {

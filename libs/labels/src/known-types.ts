@@ -116,6 +116,29 @@ export function isPartialHeap(profileTypeId: string): boolean {
   return isGauge(profileTypeId) && knownType(profileTypeId)?.scaling !== "sender";
 }
 
+/** The IDs of Go's live heap, which are the only ones that Grafana knows to be a heap. */
+export const COMMON_HEAP_IDS: ReadonlyMap<KnownType | undefined, string> = new Map([
+  [KNOWN_TYPES.heap, "memory:inuse_space:bytes:space:bytes"],
+  [KNOWN_TYPES.heapObjects, "memory:inuse_objects:count:space:bytes"],
+]);
+
+/**
+ * Returns the ID under which a live heap is offered besides its own, together with all other live
+ * heaps. Grafana would take bytes under any other ID for a rate, and divide them by the step.
+ *
+ * @returns undefined if the type is no complete live heap, or already has that ID.
+ */
+export function commonHeapId(profileTypeId: string): string | undefined {
+  const type = knownType(profileTypeId);
+  const id = COMMON_HEAP_IDS.get(type);
+  return id !== profileTypeId && type?.unit === profileTypeId.split(":", 3)[2] ? id : undefined;
+}
+
+/** Returns the {@link commonHeapId} of a type that has one, and otherwise the type's own ID. */
+export function commonTypeId(profileTypeId: string): string {
+  return commonHeapId(profileTypeId) ?? profileTypeId;
+}
+
 /**
  * Returns the profile name that goes with a type's values. The ID may start with another one: for
  * example, the .NET SDK sends its locks and allocations as `process_cpu`.

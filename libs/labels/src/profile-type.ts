@@ -1,5 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote } from "./go-quote.ts";
+import { commonTypeId } from "./known-types.ts";
+import type { Label } from "./label-set.ts";
 import type { Matcher } from "./matcher.ts";
 
 /** Describes what a series measures, such as `process_cpu:cpu:nanoseconds:cpu:nanoseconds`. */
@@ -57,10 +59,12 @@ function part(text: string): string {
 }
 
 /*
- * The Node.js SDK reports CPU time inside its `wall` profiles. Hearth stores these samples under
- * the name `process_cpu`, while Pyroscope keeps them under `wall`. Dashboards ask for either name,
- * so a query may select such a series by its former name. There is still only one series, so no
- * query counts it twice.
+ * A query may select two kinds of series by a second profile type, their alias. There is still only
+ * one series, so no query counts it twice.
+ *
+ * - The Node.js SDK reports CPU time inside its `wall` profiles. Hearth stores these samples under
+ *   the name `process_cpu`, while Pyroscope keeps them under `wall`. Dashboards ask for either.
+ * - A live heap is stored under the ID that its sender chose. See `commonHeapId` for its alias.
  */
 
 /** The label in which a renamed series keeps its former name. */
@@ -68,29 +72,42 @@ export const REPLACED_NAME_LABEL = "__name_replaced__";
 export const FORMER_CPU_NAME = "wall";
 export const STORED_CPU_NAME = "process_cpu";
 
-/** Returns the value that a label of a renamed series had before the series was renamed. */
-export function formerValue(name: string, value: string): string {
-  if (name === "__name__") return value === STORED_CPU_NAME ? FORMER_CPU_NAME : value;
-  const isRenamedType = name === "__profile_type__" && value.startsWith(`${STORED_CPU_NAME}:cpu:`);
-  return isRenamedType ? FORMER_CPU_NAME + value.slice(STORED_CPU_NAME.length) : value;
+/** Tells whether a type has its alias only in the series that {@link REPLACED_NAME_LABEL} marks. */
+export function mayBeRenamed(profileType: string): boolean {
+  return profileType.startsWith(`${STORED_CPU_NAME}:cpu:`);
 }
 
-/** A matcher. Without an `operator`, it never asks for a former name. */
+/** Returns the value that a label has when a series of the stored `profileType` goes by its alias. */
+export function aliasValue({ name, value }: Label, profileType: string): string {
+  if (name === "__name__") return mayBeRenamed(profileType) ? FORMER_CPU_NAME : value;
+  if (name !== "__profile_type__") return value;
+  if (mayBeRenamed(value)) return FORMER_CPU_NAME + value.slice(STORED_CPU_NAME.length);
+  return commonTypeId(value);
+}
+
+/** A matcher. Without an `operator`, it never asks for an alias. */
 export type NameMatcher = Pick<Matcher, "name" | "matches"> & Partial<Pick<Matcher, "operator">>;
 
 /**
- * Tells whether the matchers ask for the former name of a series, and not for its stored name.
+ * Tells whether the matchers ask for the alias of a series, and not for its stored `profileType`.
  * Negative matchers never do. Otherwise, both `__name__="process_cpu"` and its opposite would
  * select the same series.
- *
- * @param profileType - the stored profile type of a series that may have been renamed.
  */
-export function selectsFormerName(matchers: readonly NameMatcher[], profileType: string): boolean {
-  if (formerValue("__profile_type__", profileType) === profileType) return false;
+export function selectsAlias(matchers: readonly NameMatcher[], profileType: string): boolean {
   return matchers.some((matcher) => {
     const { name, operator } = matcher;
     if (!operator?.startsWith("=") || (name !== "__name__" && name !== "__profile_type__")) return false;
-    const stored = name === "__name__" ? STORED_CPU_NAME : profileType;
-    return !matcher.matches(stored) && matcher.matches(formerValue(name, stored));
+    const value = name === "__name__" ? profileType.split(":", 1)[0]! : profileType;
+    const alias = aliasValue({ name, value }, profileType);
+    return alias !== value && !matcher.matches(value) && matcher.matches(alias);
   });
+}
+
+/** Extends a matcher to the live heaps that a query would select with it by their alias. */
+export function withHeapAliases(matcher: Matcher): Matcher {
+  if (matcher.name !== "__profile_type__" || !matcher.operator.startsWith("=")) return matcher;
+  return {
+    ...matcher,
+    matches: (type) => matcher.matches(type) || matcher.matches(commonTypeId(type)),
+  };
 }

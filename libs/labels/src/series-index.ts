@@ -1,10 +1,11 @@
 import { storedLabels, type Label, type Labels } from "./label-set.ts";
 import {
-  selectsFormerName,
+  aliasValue,
   FORMER_CPU_NAME,
-  formerValue,
+  mayBeRenamed,
   type NameMatcher,
   REPLACED_NAME_LABEL,
+  selectsAlias,
 } from "./profile-type.ts";
 
 /**
@@ -116,32 +117,39 @@ function labelOf({ name, values, valueOf }: LabelColumn, series: number): Label[
 }
 
 /**
- * Returns the index with the profile names that a query uses. Node.js CPU profiles are sent as
- * `wall` but stored as `process_cpu`. If the matchers ask for the former name, these series get it
- * back. See `selectsFormerName`. Series keep their numbers and fingerprints.
+ * Returns the index with the profile types that a query uses: a series goes by its alias if the
+ * matchers ask for that. See `selectsAlias`. Series keep their numbers and fingerprints.
  */
 export function withQueriedProfileNames(index: SeriesIndex, matchers: readonly NameMatcher[]): SeriesIndex {
-  const replaced = index.columns.find(({ name }) => name === REPLACED_NAME_LABEL);
   const types = index.columns.find(({ name }) => name === "__profile_type__");
-  const marker = (replaced?.values.indexOf(FORMER_CPU_NAME) ?? -1) + 1;
-  if (!replaced || !types || marker === 0) return index;
-  const isAsked = types.values.map((type) => selectsFormerName(matchers, type));
-  if (!isAsked.includes(true)) return index;
-  const isRenamed = (series: number): boolean =>
-    replaced.valueOf[series] === marker && isAsked[types.valueOf[series]! - 1] === true;
-  return { ...index, columns: index.columns.map((column) => withFormerValues(column, isRenamed)) };
+  const asked = types?.values.map((type) => (selectsAlias(matchers, type) ? type : undefined));
+  if (!types || !asked?.some(Boolean)) return index;
+  const replaced = index.columns.find(({ name }) => name === REPLACED_NAME_LABEL);
+  const aliasedTypeOf = (series: number): string | undefined => {
+    const type = asked[types.valueOf[series]! - 1];
+    if (type === undefined || !mayBeRenamed(type)) return type;
+    return replaced?.values[replaced.valueOf[series]! - 1] === FORMER_CPU_NAME ? type : undefined;
+  };
+  return { ...index, columns: index.columns.map((column) => withAliases(column, aliasedTypeOf)) };
 }
 
-function withFormerValues(column: LabelColumn, isRenamed: (series: number) => boolean): LabelColumn {
+/** @param aliasedTypeOf - returns the stored type of a series, if the series goes by its alias. */
+function withAliases(
+  column: LabelColumn,
+  aliasedTypeOf: (series: number) => string | undefined,
+): LabelColumn {
   const { name } = column;
   if (name !== "__name__" && name !== "__profile_type__") return column;
   const values = [...column.values];
-  const formerNumbers = column.values.map((value) => {
-    const former = formerValue(name, value);
-    return values.indexOf(former) + 1 || values.push(former);
+  const numberOfType = new Map<string, number>();
+  const valueOf = column.valueOf.map((number, series) => {
+    const type = aliasedTypeOf(series);
+    if (number === 0 || type === undefined) return number;
+    if (!numberOfType.has(type)) {
+      const alias = aliasValue({ name, value: values[number - 1]! }, type);
+      numberOfType.set(type, values.indexOf(alias) + 1 || values.push(alias));
+    }
+    return numberOfType.get(type)!;
   });
-  const valueOf = column.valueOf.map((number, series) =>
-    number !== 0 && isRenamed(series) ? formerNumbers[number - 1]! : number,
-  );
   return { name, values, valueOf };
 }

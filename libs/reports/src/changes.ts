@@ -1,6 +1,7 @@
 import type { Finding } from "@hearth/findings";
 import { blindSpotOf } from "@hearth/findings/blind-spot";
 import { isCodeChange, evaluationOf } from "@hearth/findings/verdicts";
+import { commonTypeId } from "@hearth/labels/known-types";
 
 import { causeTable, commitsNote } from "./comparison.ts";
 import {
@@ -128,7 +129,7 @@ export async function explainService(server: Server, selection: Selection): Prom
   if (regression) {
     const sides = sidesOfEvent(regression, range);
     const params = { service: serviceName, type: typeParam(regression.profileTypeId), ...sides };
-    const isOfThisType = regression.profileTypeId === source.type.id;
+    const isOfThisType = regression.profileTypeId === commonTypeId(source.type.id);
     const suggestedFunction = isOfThisType ? regression.finding?.causes[0]?.functionName : undefined;
     // The newest version may have other lines than the one that regressed.
     const suggestedSource = withMatchers(serviceName, String(sides["b"] ?? ""));
@@ -139,7 +140,9 @@ export async function explainService(server: Server, selection: Selection): Prom
     ...events.flatMap((event) => (event.type === "spike" ? { ...event, ...event.after } : [])),
   ].find(
     ({ profileTypeId, startMs, endMs }) =>
-      profileTypeId === source.type.id && startMs < range.toMs && endMs > range.fromMs,
+      commonTypeId(profileTypeId) === commonTypeId(source.type.id) &&
+      startMs < range.toMs &&
+      endMs > range.fromMs,
   );
   if (incident && !source.levelsAreTotals) {
     const window = {
@@ -207,7 +210,7 @@ async function causesOf(source: ServerSource, event: TypedEvent): Promise<Block[
   const build = version && describeBuild(version);
   return [
     causeTable(finding),
-    finding.verdict === "leak" || profileTypeId !== source.type.id
+    finding.verdict === "leak" || profileTypeId !== commonTypeId(source.type.id)
       ? paragraph(
           `The ${finding.verdict === "leak" ? "leak" : "change"} is in the profiles of the type ${nameTypes([profileTypeId]).join()}.`,
           "quiet",

@@ -5,7 +5,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { formatAddress, type Params, type View } from "./text/address.ts";
 import type { AnalysisResponses } from "./text/api.ts";
 import type { EstimateWarning } from "./text/estimates.ts";
-import { sortTypeIds } from "./text/profile-types.ts";
+import { disjointTypeIds } from "./text/profile-types.ts";
 import type { TimeRange } from "./text/time-range.ts";
 
 /** Calls the public API on behalf of one user. Failed calls reject with a `DomainError`. */
@@ -79,7 +79,7 @@ export class Server {
     return new Map(
       Array.from(groups, ([name, own]) => [
         name,
-        sortTypeIds(own.flatMap((labels) => labels["__profile_type__"] ?? [])),
+        disjointTypeIds(own.flatMap((labels) => labels["__profile_type__"] ?? [])),
       ]),
     );
   }

@@ -1,6 +1,6 @@
 import type { Comparison } from "@hearth/findings";
 import { hasFilter, selectorOf } from "@hearth/reports/text/filters";
-import { profileType, sortTypeIds, typeParam } from "@hearth/reports/text/profile-types";
+import { profileType, disjointTypeIds, typeParam } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 import { formatTime } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
@@ -166,7 +166,7 @@ function useTypeIds(service: string, { b }: Sides): Query<string[]> {
   return useQuery(b.problem ? undefined : ["types", service, fromMs, toMs], async (signal) => {
     // The server returns exactly these two labels from its metadata, without reading blocks.
     const sets = await fetchLabelSets(["service_name", "__profile_type__"], b.selection, signal);
-    return sortTypeIds(
+    return disjointTypeIds(
       sets.flatMap((set) => (set["service_name"] === service && set["__profile_type__"]) || []),
     );
   });

@@ -1,7 +1,7 @@
 import { VERSION_LABELS } from "@hearth/labels/identity";
 import { compareNames } from "@hearth/reports/text/names";
 import { plural } from "@hearth/reports/text/numbers";
-import { sortTypeIds, typeParam } from "@hearth/reports/text/profile-types";
+import { disjointTypeIds, typeParam } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 import { shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
@@ -98,7 +98,7 @@ async function fetchCandidates(range: TimeRange, signal: AbortSignal): Promise<C
       const versions = choices.find(({ length }) => length > 1) ?? choices.flat().slice(0, 1);
       return {
         service,
-        type: typeParam(sortTypeIds(valuesOf("__profile_type__"))[0] ?? ""),
+        type: typeParam(disjointTypeIds(valuesOf("__profile_type__"))[0] ?? ""),
         versions: versions.map(shortVersion).sort(compareNames),
       };
     },

@@ -9,7 +9,7 @@ import {
   CPU_TYPE_ID,
   isEquivalentType,
   profileType,
-  sortTypeIds,
+  disjointTypeIds,
   typeNoun,
   typeParam,
   type ProfileType,
@@ -66,10 +66,10 @@ export function FunctionsView(): VNode {
     const sets = await fetchLabelSets(["service_name", "__profile_type__"], range, signal);
     return sets.flatMap((set) => set["__profile_type__"] ?? []);
   });
-  const ids = [...new Set([typeId, CPU_TYPE_ID, ...sortTypeIds(types.data ?? [])])];
+  const ids = [...new Set([typeId, CPU_TYPE_ID, ...disjointTypeIds(types.data ?? [])])];
   // Without a type, the server itself combines all types of CPU time.
   const isCpu = isEquivalentType(typeId, CPU_TYPE_ID);
-  const wantedIds = isCpu ? [""] : ids.filter((id) => isEquivalentType(id, typeId));
+  const wantedIds = isCpu ? [""] : disjointTypeIds(ids.filter((id) => isEquivalentType(id, typeId)));
   const request = { start: range.fromMs, end: range.toMs, measure, search };
   const isReady = isCpu || types.data !== undefined || !types.isLoading;
   const query = useQuery(isReady ? ["top functions", request, wantedIds] : undefined, async (signal) => {

@@ -11,7 +11,7 @@ import { languageOf } from "@hearth/reports/text/names";
 import {
   CPU_TYPE_ID,
   profileType,
-  sortTypeIds,
+  disjointTypeIds,
   typeOfLevels,
   type ProfileType,
 } from "@hearth/reports/text/profile-types";
@@ -149,7 +149,7 @@ function useTotals(wanted: Selection | undefined): Query<Totals> {
       ...report,
       selection,
       type: typeOfLevels(profileType(typeId), report),
-      typeIds: sortTypeIds(report.profileTypes.map(({ profileTypeId }) => profileTypeId)),
+      typeIds: disjointTypeIds(report.profileTypes.map(({ profileTypeId }) => profileTypeId)),
       language: languageOf((name) => report.labels.find((label) => label.name === name)?.values[0]?.value),
       usage: report.profileTypes.find(({ profileTypeId }) => profileTypeId === typeId),
     };

@@ -1,12 +1,13 @@
 import type { ChangeReport, Outlier, ServiceChanges } from "@hearth/findings";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
+import { commonTypeId } from "@hearth/labels/known-types";
 import { SENDER_LABELS } from "@hearth/labels/senders";
 import { languageOf, shortServiceName } from "@hearth/reports/text/names";
 import {
   CPU_TYPE_ID,
   isEquivalentType,
   profileType,
-  sortTypeIds,
+  disjointTypeIds,
   type ProfileType,
 } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
@@ -66,7 +67,7 @@ export function describeServices(labelSets: readonly Readonly<Record<string, str
       return {
         serviceName,
         description: description.filter(Boolean).join(" · "),
-        typeIds: sortTypeIds(valuesOf("__profile_type__")),
+        typeIds: disjointTypeIds(valuesOf("__profile_type__")),
       };
     },
   );
@@ -117,13 +118,13 @@ export async function fetchOverview(
   signal: AbortSignal,
 ): Promise<LoadedOverview> {
   const { range } = options;
-  const likelyId = chosenId || CPU_TYPE_ID;
+  const likelyId = commonTypeId(chosenId) || CPU_TYPE_ID;
   const [services, likelyReport] = await Promise.all([
     fetchServices(range, signal),
     fetchReport(likelyId, options, signal),
   ]);
-  const available = sortTypeIds(services.flatMap(({ typeIds }) => typeIds));
-  const typeId = chosenId || (available[0] ?? CPU_TYPE_ID);
+  const available = disjointTypeIds(services.flatMap(({ typeIds }) => typeIds));
+  const typeId = commonTypeId(chosenId) || (available[0] ?? CPU_TYPE_ID);
   const ids = [...new Set([typeId, ...available])];
   const reports = await Promise.all(
     ids

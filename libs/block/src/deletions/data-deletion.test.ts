@@ -27,6 +27,20 @@ describe("a deletion", () => {
     expect(deletionFromWire(deletionToWire(deletion))).toEqual(deletion);
   });
 
+  it.each([
+    ["=", "memory:inuse_space:bytes:space:bytes", true],
+    ["=", "memory:inuse_space:bytes:inuse_space:bytes", true],
+    ["!=", "memory:inuse_space:bytes:inuse_space:bytes", false],
+    ["=", "memory:inuse_objects:count:space:bytes", false],
+  ] as const)("of the type %s %s covers the heap of Node.js, like a query: %s", (operator, value, want) => {
+    const { matchers } = compileDeletion({
+      ...deletion,
+      matchers: [{ name: "__profile_type__", operator, value }],
+    });
+    const labels = [{ name: "__profile_type__", value: "memory:inuse_space:bytes:inuse_space:bytes" }];
+    expect(coversLabels(matchers, labels)).toBe(want);
+  });
+
   it("is rejected if a number is out of range", () => {
     const wire = { ...deletionToWire(deletion), endTimeMs: 2n ** 60n };
     expect(() => deletionFromWire(wire)).toThrow("end_time_ms=1152921504606846976");

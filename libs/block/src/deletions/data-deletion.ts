@@ -1,6 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import {
   createMatcher,
+  withHeapAliases,
   type Labels,
   labelValue,
   type Matcher,
@@ -48,7 +49,8 @@ export interface CompiledDeletion extends DataDeletion {
  */
 export function compileDeletion<D extends DataDeletion>(deletion: D): D & CompiledDeletion {
   const budget = MatcherBudget.unlimited();
-  return { ...deletion, matchers: deletion.matchers.map((matcher) => createMatcher(matcher, budget)) };
+  const matchers = deletion.matchers.map((matcher) => withHeapAliases(createMatcher(matcher, budget)));
+  return { ...deletion, matchers };
 }
 
 /** Returns whether the given labels satisfy all of the matchers. */

@@ -1,6 +1,7 @@
 import type { LabelTotalsReport, LineCosts, ProfileAnalysis, ProfileTypeUsage, Run } from "@hearth/analysis";
 import { NotFoundError } from "@hearth/errors";
 import { VERSION_LABELS } from "@hearth/labels/identity";
+import { commonHeapId } from "@hearth/labels/known-types";
 import { QuerierService } from "@hearth/proto/querier/v1";
 
 import { describePeriod } from "../period.ts";
@@ -12,7 +13,7 @@ import { equals, formatFilters, splitSelector, withoutBraces } from "../text/fil
 import type { Format } from "../text/numbers.ts";
 import {
   isEquivalentType,
-  sortTypeIds,
+  disjointTypeIds,
   typeOfLevels,
   typeParam,
   type ProfileType,
@@ -50,14 +51,19 @@ export class ServerSource implements Source {
     const request = { labelSelector: selectorFor(name), ...rangeFields(range) };
     const totals = await server.analysis("getLabelTotals", request);
     const usages = totals.profileTypes.filter(({ total }) => total > 0);
-    const ids = sortTypeIds(usages.map(({ profileTypeId }) => profileTypeId));
+    const ids = disjointTypeIds(usages.map(({ profileTypeId }) => profileTypeId));
     if (ids.length === 0) throw await noProfiles(server, selection);
     const id = type === undefined ? ids[0]! : chooseType(type, ids, quote(name));
     for (const other of ids.filter((each) => each !== id && type !== id && isEquivalentType(each, id)))
       server.api.warnings.add(
         `the profiles of the type ${other} are left out, because they cannot be added to ${id}`,
       );
-    const usage = usages.find(({ profileTypeId }) => profileTypeId === id)!;
+    // The common ID of live heaps also selects those that are stored under other IDs.
+    const isJoint = usages.some(({ profileTypeId }) => commonHeapId(profileTypeId) === id);
+    const joint = isJoint
+      ? await server.analysis("getLabelTotals", { ...request, profileTypeId: id })
+      : undefined;
+    const usage = (joint?.profileTypes ?? usages).find(({ profileTypeId }) => profileTypeId === id)!;
     return new ServerSource(server, selection, usage, totals);
   }
 

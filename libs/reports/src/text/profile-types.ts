@@ -1,4 +1,4 @@
-import { isGauge as isGaugeType, KNOWN_TYPES, knownType } from "@hearth/labels/known-types";
+import { commonHeapId, isGauge as isGaugeType, KNOWN_TYPES, knownType } from "@hearth/labels/known-types";
 
 import { compareNames } from "./names.ts";
 import { formatBytes, formatCount, formatNanos, formatNumber, type Format } from "./numbers.ts";
@@ -81,6 +81,15 @@ export function sortTypeIds(ids: Iterable<string>): string[] {
   return Array.from(new Set(ids), (id) => ({ id, rank: rankOf(id) }))
     .sort((a, b) => a.rank - b.rank || compareNames(a.id, b.id))
     .map(({ id }) => id);
+}
+
+/**
+ * Like {@link sortTypeIds}, but leaves out each live heap that another of the IDs includes, so that
+ * no profile belongs to two of them. See `commonHeapId`.
+ */
+export function disjointTypeIds(ids: Iterable<string>): string[] {
+  const all = new Set(ids);
+  return sortTypeIds(all).filter((id) => !all.has(commonHeapId(id) ?? "none"));
 }
 
 /** Returns whether two types measure the same thing. For example, SDKs have several IDs for CPU. */

@@ -1,3 +1,4 @@
+import { commonTypeId } from "@hearth/labels/known-types";
 import { createClient } from "@connectrpc/connect";
 import { AnalysisService, type RefreshFindingsResponse, type ServiceFinding } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
@@ -63,7 +64,7 @@ export class MonitorApi {
   }
 
   async refreshFindings(tenant: string, signal: AbortSignal): Promise<RefreshFindingsResponse> {
-    const profileTypeIds = [...this.#settings.changeCheckProfileTypes];
+    const profileTypeIds = [...new Set(this.#settings.changeCheckProfileTypes.map(commonTypeId))];
     const intervalMs = this.#settings.changeCheckIntervalMs;
     const maxAgeMs = Math.ceil(
       Math.max(0, Math.min(REFRESHES_PER_DETECTION * intervalMs, 2 * (MAX_DETECTION_GAP_MS - intervalMs))),
@@ -78,7 +79,7 @@ export class MonitorApi {
   async lastingFindings(tenant: string, signal: AbortSignal): Promise<ServiceFinding[]> {
     const { findings } = await this.#analysis(tenant).listFindings({}, { signal });
     this.#deps.metrics.changeChecks.inc({ result: "success" });
-    const types = this.#settings.changeCheckProfileTypes;
+    const types = this.#settings.changeCheckProfileTypes.map(commonTypeId);
     const lasting = findings.filter(
       ({ endMs, profileTypeId }) => endMs === 0 && (types.length === 0 || types.includes(profileTypeId)),
     );

@@ -1,4 +1,4 @@
-import { selectsFormerName, formerValue, type Labels, type NameMatcher } from "@hearth/labels";
+import { aliasValue, selectsAlias, type Labels, type NameMatcher } from "@hearth/labels";
 import { EBPF } from "@hearth/labels/identity";
 import { type BlockMeta, fillTemplate, rollupPeriodOf, type BlockKind } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
@@ -325,19 +325,22 @@ class DescriptorMatcher {
 
   /**
    * The index doesn't record whether a series was renamed (from `wall` to `process_cpu`). If the
-   * query asks for a former name, we return every dataset that may have such a series, and leave
+   * query asks for an alias, we return every dataset that may have such a series, and leave
    * the rest to the query backend.
    */
   #matches(labels: TypeLabels, service: string): boolean {
     if (this.#matchesAll(labels, service)) return true;
     const type = valueIn(labels, service, "__profile_type__") ?? "";
-    return selectsFormerName(this.#predicates, type) && this.#matchesAll(labels, service, formerValue);
+    return selectsAlias(this.#predicates, type) && this.#matchesAll(labels, service, type);
   }
 
-  #matchesAll(labels: TypeLabels, service: string, rename?: typeof formerValue): boolean {
+  /** @param aliasedType - the stored type of the labels, if they are to go by its alias. */
+  #matchesAll(labels: TypeLabels, service: string, aliasedType?: string): boolean {
     return this.#predicates.every((predicate) => {
-      const value = valueIn(labels, service, predicate.name);
-      if (value !== undefined) return predicate.matches(rename?.(predicate.name, value) ?? value);
+      const { name } = predicate;
+      const value = valueIn(labels, service, name);
+      if (value !== undefined)
+        return predicate.matches(aliasedType ? aliasValue({ name, value }, aliasedType) : value);
       // The index stores this label only for eBPF profiles, so a set without it has none.
       return !(predicate.name === EBPF.name && predicate.operator === "=" && predicate.matches(EBPF.value));
     });

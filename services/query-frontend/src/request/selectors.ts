@@ -1,18 +1,21 @@
-import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { conditionFromWire } from "@hearth/block/deletions";
 import { InvalidArgumentError } from "@hearth/errors";
 import {
   asProfileType,
   briefQuote,
+  createMatchers,
   formatProfileType,
   type Matcher as LabelMatcher,
   MatcherBudget,
   type MatcherCondition,
   type MatchOperator,
+  MAX_MATCHING_STEPS,
   parseProfileType,
   parseUserSelector,
   type ProfileType,
 } from "@hearth/labels";
-import { type LabelMatcherSchema, MatchType } from "@hearth/proto/hearth/metastore/v1";
+import { LabelMatcherSchema, MatchType } from "@hearth/proto/hearth/metastore/v1";
 
 export { parseProfileType, type ProfileType } from "@hearth/labels";
 
@@ -98,6 +101,12 @@ export function labelMatchers(selectors: readonly string[], failure: string): Ma
   return selectors
     .flatMap((selector) => parseUserSelector(selector, `${failure} ${briefQuote(selector)}`, budget))
     .map((matcher) => wireMatcher(asProfileType(matcher)));
+}
+
+/** Compiles matchers that have been parsed before, to evaluate them on the main thread. */
+export function compileMatchers(matchers: readonly Matcher[]): LabelMatcher[] {
+  const conditions = matchers.map((matcher) => conditionFromWire(create(LabelMatcherSchema, matcher)));
+  return createMatchers(conditions, MAX_MATCHING_STEPS.mainThread);
 }
 
 function selectionOf(profileType: ProfileType, matchers: readonly LabelMatcher[]): ProfileSelection {

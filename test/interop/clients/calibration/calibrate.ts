@@ -1,3 +1,5 @@
+import { commonTypeId } from "@hearth/labels/known-types";
+
 import { install } from "../installation.ts";
 import { lastLines } from "../shell.ts";
 import type { Outcome } from "../summary.ts";
@@ -60,7 +62,7 @@ async function checkCharts(
   for (const measure of measures)
     verdicts.push(checkViews(measure, await fetchViews(scope, measure, steady, signal), readings));
   for (const { profileTypeId: id } of (await fetchTotals(scope, signal)).profileTypes) {
-    if (!measures.some(({ profileType }) => profileType === id))
+    if (!measures.some(({ profileType }) => profileType === commonTypeId(id)))
       verdicts.push({ isMet: false, message: `${id} arrived, but has no measure` });
   }
   const metCount = verdicts.filter(({ isMet }) => isMet).length;

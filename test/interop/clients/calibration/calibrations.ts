@@ -108,8 +108,8 @@ export const CALIBRATIONS: readonly Calibration[] = [
       // The SDK counts the samples of an idle event loop, but gives them no wall time.
       { ...WALL, quantity: "busyNanos", profileMs: 60_000 },
       rate("wall:samples:count:wall:nanoseconds", "wallNanos", SAMPLES_PER_NANO),
-      level("memory:inuse_space:bytes:inuse_space:bytes", "heldBytes"),
-      level("memory:inuse_objects:count:inuse_space:bytes", "heldObjects"),
+      HEAP,
+      level("memory:inuse_objects:count:space:bytes", "heldObjects"),
     ],
   },
   { name: "calibration-python", ...PYTHON, env: { WORKERS: "1" } },

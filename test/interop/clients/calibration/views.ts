@@ -41,9 +41,18 @@ export async function fetchViews(
   }));
 }
 
-export async function fetchTotals(scope: Scope, signal: AbortSignal): Promise<LabelTotalsReport> {
+export async function fetchTotals(
+  scope: Scope,
+  signal: AbortSignal,
+  profileTypeId = "",
+): Promise<LabelTotalsReport> {
   const method = "hearth.v1.AnalysisService/GetLabelTotals";
-  return (await query(scope, method, { labelSelector: selectorOf(scope) }, signal)) as LabelTotalsReport;
+  return (await query(
+    scope,
+    method,
+    { labelSelector: selectorOf(scope), profileTypeId },
+    signal,
+  )) as LabelTotalsReport;
 }
 
 /** Grafana names no aggregation, and decides by the type's ID whether to divide by the step. */
@@ -74,6 +83,7 @@ async function fetchUi(scope: Scope, type: ViewedType, steady: Period, signal: A
   const { profileTypes } = await fetchTotals(
     { ...scope, startUnixMs: steady.fromMs, endUnixMs: steady.toMs },
     signal,
+    type.profileType,
   );
   const usage = profileTypes.find(({ profileTypeId }) => profileTypeId === type.profileType);
   if (!usage) return [{ name: "UI", points: [] }];

@@ -19,6 +19,7 @@ import {
 } from "@hearth/findings";
 import { encodeRecord, recordId } from "@hearth/findings/encode-record";
 import type { DetectionResult, KnownResults } from "@hearth/findings/service-contract";
+import { commonTypeId } from "@hearth/labels/known-types";
 import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
@@ -121,7 +122,7 @@ function displayedLevels({
   const parts = Map.groupBy(
     decodeUsage(displayed).groups,
     ({ labels }) =>
-      `${labels["__profile_type__"] ?? options.profileTypeId} ${labels[SERVICE_NAME_LABEL] ?? ""}`,
+      `${commonTypeId(labels["__profile_type__"] ?? options.profileTypeId)} ${labels[SERVICE_NAME_LABEL] ?? ""}`,
   );
   return ({ serviceName, profileTypeId }) => {
     const usage = mergeUsage(parts.get(`${profileTypeId} ${serviceName}`) ?? [], displayed.grid);

@@ -9,6 +9,7 @@ import {
   profileTypeOrNone,
   sortByBytes,
 } from "@hearth/labels";
+import { commonHeapId } from "@hearth/labels/known-types";
 import { encodeLabelSets } from "@hearth/labels/sets";
 import { SeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { LabelValuesResponseSchema } from "@hearth/proto/types/v1";
@@ -30,6 +31,8 @@ export interface LabelSetOptions {
   readonly onlyLabelled: boolean;
   /** Whether to derive the labels `__name__` and `__type__` from the profile type. */
   readonly withTypeLabels: boolean;
+  /** A set with a live heap is listed again under its `commonHeapId`, if that is one of these. */
+  readonly heapIds: readonly string[];
 }
 
 interface LabelSetsInput {
@@ -66,12 +69,32 @@ function* jsonOf(sets: readonly Label[][]): Generator<string> {
 }
 
 function mergeLabelSets({ reports, indexSets, options }: LabelSetsInput, limit: ResponseLimit): Label[][] {
-  const visible = visibleLabelSets(indexSets ?? reportedLabelSets(reports), options);
-  const united = indexSets ? [...visible].sort(compareLabels) : distinctLabelSets(visible, limit);
+  const sets = withCommonHeaps(indexSets ?? reportedLabelSets(reports), options.heapIds);
+  const visible = visibleLabelSets(sets, options);
+  const united = indexSets ? sortedOnce([...visible]) : distinctLabelSets(visible, limit);
   // A series that has none of the requested labels normally appears as an empty label set. If no
   // series has any of the labels, we return an empty list rather than a single empty set.
   const isEmpty = united.every((labels) => labels.length === 0);
   return isEmpty || options.onlyLabelled ? united.filter((labels) => labels.length > 0) : united;
+}
+
+function sortedOnce(sets: Label[][]): Label[][] {
+  return sets.sort(compareLabels).filter((set, i) => i === 0 || compareLabels(sets[i - 1]!, set) !== 0);
+}
+
+function* withCommonHeaps(sets: Iterable<Labels>, heapIds: readonly string[]): Generator<Labels> {
+  const twinOfType = new Map<string, Label | undefined>();
+  for (const set of sets) {
+    yield set;
+    const type = heapIds.length > 0 && set.find(({ name }) => name === PROFILE_TYPE_LABEL);
+    if (!type) continue;
+    if (!twinOfType.has(type.value)) {
+      const value = commonHeapId(type.value) ?? "";
+      twinOfType.set(type.value, heapIds.includes(value) ? { name: type.name, value } : undefined);
+    }
+    const twin = twinOfType.get(type.value);
+    if (twin) yield set.map((label) => (label === type ? twin : label));
+  }
 }
 
 function* visibleLabelSets(

@@ -4,6 +4,7 @@ import type { ScanIntervals } from "@hearth/findings";
 import { CHECKED_TYPES } from "@hearth/findings/checked-types";
 import type { ChangesQuery, ChangesRequest, ServiceTotals } from "@hearth/findings/service-contract";
 import { formatProfileType, isClassicLabelName } from "@hearth/labels";
+import { commonTypeId } from "@hearth/labels/known-types";
 import { literalPattern } from "@hearth/labels/literal-pattern";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { Encoding } from "@hearth/runtime";
@@ -57,7 +58,8 @@ const OPERATORS: Readonly<Partial<Record<MatchType, string>>> = {
 export function planChanges(frontend: QueryFrontend, request: ChangesRequest, call: QueryCall): ChangesQuery {
   const { maxQueryLengthMs, maxQueryLookbackMs } = frontend.limitsFor(call.tenants);
   const nowMs = Math.floor(frontend.clock.nowMs());
-  const chosenType = request.profileTypeId && formatProfileType(parseProfileType(request.profileTypeId));
+  const chosenType =
+    request.profileTypeId && commonTypeId(formatProfileType(parseProfileType(request.profileTypeId)));
   const selected = labelMatchers([request.labelSelector || "{}"], "parsing label selector");
   const types = chosenType
     ? { type: MatchType.EQUAL, value: chosenType }

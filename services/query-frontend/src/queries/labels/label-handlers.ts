@@ -1,6 +1,7 @@
 import { create, fromBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
 import { compareBytes, isClassicLabelName, profileTypeOrNone } from "@hearth/labels";
+import { commonHeapId } from "@hearth/labels/known-types";
 import {
   type ProfileTypesRequest,
   ProfileTypesRequestSchema,
@@ -27,7 +28,13 @@ import {
   SERVICE_NAME_LABEL,
 } from "../../request/selectors.ts";
 import { lastHour, queriedRange, type QueryRange } from "../../request/time-range.ts";
-import { fetchLabelNames, fetchLabelValues, fetchSeries, listDatasetLabels } from "./label-queries.ts";
+import {
+  fetchLabelNames,
+  fetchLabelValues,
+  fetchSeries,
+  listDatasetLabels,
+  offeredHeapIds,
+} from "./label-queries.ts";
 
 /**
  * Returns the label names of the matching series, including private labels that start with `__`.
@@ -63,8 +70,15 @@ export async function labelValues(
     throw new InvalidArgumentError('name is required: the name of a label, such as "service_name"');
   const matchers = labelMatchers(request.matchers, "parsing label selector: failed to parse label selector");
   const values = await fetchLabelValues(frontend, { range, matchers, name: request.name }, call);
+  const heapIds = (request.name === PROFILE_TYPE_LABEL ? offeredHeapIds(matchers) : []).filter((id) =>
+    values.some((value) => commonHeapId(value) === id),
+  );
   return preEncodedResponse(LabelValuesResponseSchema, call, (format) =>
-    frontend.merger.run("strings", { strings: values, onlyClassicNames: false, format }, call),
+    frontend.merger.run(
+      "strings",
+      { strings: values.concat(heapIds), onlyClassicNames: false, format },
+      call,
+    ),
   );
 }
 
@@ -127,6 +141,8 @@ async function fromSeries(
     // labels.
     onlyLabelled: visible.length < labelNames.length,
     withTypeLabels: false,
+    // Whole label sets stand for series, and each series is listed once.
+    heapIds: visible.includes(PROFILE_TYPE_LABEL) ? offeredHeapIds(matchers) : [],
   };
   const merge = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.run("labelSets", { reports, options, format }, call);

@@ -1,4 +1,5 @@
 import type { Labels } from "@hearth/labels";
+import { COMMON_HEAP_IDS } from "@hearth/labels/known-types";
 import { encodeLabelSets } from "@hearth/labels/sets";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { type Clock, type Encoding, TimeSlicer } from "@hearth/runtime";
@@ -8,12 +9,21 @@ import type { EncodedLabelSets } from "../../merge/labels/label-responses.ts";
 import { LABEL_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import type { Matcher } from "../../request/selectors.ts";
+import { compileMatchers, type Matcher, PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 
 export interface LabelScope {
   readonly range: QueryRange;
   readonly matchers: readonly Matcher[];
+}
+
+/**
+ * Returns the common IDs of live heaps that a list of profile types may gain: those that the
+ * matchers do not exclude. See `commonHeapId`.
+ */
+export function offeredHeapIds(matchers: readonly Matcher[]): string[] {
+  const ofType = compileMatchers(matchers.filter(({ name }) => name === PROFILE_TYPE_LABEL));
+  return [...COMMON_HEAP_IDS.values()].filter((id) => ofType.every((matcher) => matcher.matches(id)));
 }
 
 /** Returns the label names of matching series, possibly with duplicates. */
@@ -77,7 +87,12 @@ export async function listDatasetLabels(
 ): Promise<Uint8Array> {
   const { executor, merger, clock } = frontend;
   const scope = { tenants: call.tenants, range, matchers: [], sections: [] };
-  const options = { onlyClassicNames: false, onlyLabelled: false, withTypeLabels };
+  const options = {
+    onlyClassicNames: false,
+    onlyLabelled: false,
+    withTypeLabels,
+    heapIds: offeredHeapIds([]),
+  };
   const merge = (reports: EncodedLabelSets, indexSets?: Labels[]) =>
     merger.run("labelSets", { reports, indexSets, options, format }, call);
   const fromIndex = async (): Promise<Uint8Array | undefined> => {

@@ -74,6 +74,7 @@ describe("recognizeForeignFormat", () => {
     { name: "perf.data", body: "PERFILE2\0\0", want: /perf/ },
     { name: "JFR", body: Buffer.from("464c520000020001", "hex"), want: /JFR/ },
     { name: "a Go trace", body: "go 1.22 trace\0\0\0", want: /Go execution trace/ },
+    { name: "a .nettrace file", body: "Nettrace\x14\0\0\0", want: /dotnet-trace convert.*Speedscope/ },
     { name: "an image", body: Buffer.from("89504e470d0a1a0a", "hex"), want: /image/ },
     {
       name: "a Push request",

@@ -85,7 +85,7 @@ const BINARY: readonly Rule[] = [
   [/^MOJ[\x01-\x09]/, "Austin's binary format (MOJO)", "convert it with mojo2austin first"],
   [/^SQLite format 3\0/, "an SQLite database", NO_PROFILE],
   [/^go 1\.\d+ trace\0/, "a Go execution trace", "send the profile from /debug/pprof/profile instead"],
-  [/^Nettrace/, "a .NET .nettrace file", CONVERT],
+  [/^Nettrace/, "a .NET .nettrace file", "convert it with 'dotnet-trace convert --format Speedscope FILE'"],
   [/^\x80[\x02-\x05]/, "a Python pickle", CONVERT],
   [/^\x04\x08[{}]/, "a Ruby dump, such as a stackprof profile", CONVERT],
   [/^[{\xfb][()\xa8\xa9]/, "a Python cProfile profile", CONVERT],

@@ -1,4 +1,4 @@
-# Forwards OpenTelemetry profiles to Hearth. It needs the Collector 0.136 or later:
+# Forwards OpenTelemetry profiles to Hearth. It needs the Collector 0.144 or later:
 #
 #   HEARTH_ENDPOINT=hearth-distributor:4040 otelcol --config collector.yaml --feature-gates=+service.profilesSupport
 receivers:
@@ -7,7 +7,7 @@ receivers:
       grpc: { endpoint: "0.0.0.0:4317" }
       http: { endpoint: "0.0.0.0:4318" }
 exporters:
-  otlp:
+  otlp_grpc:
     endpoint: ${env:HEARTH_ENDPOINT:-localhost:4040}
     # For a server with TLS or tokens, use the settings that `hearth token new --url …` prints.
     tls: { insecure: true }
@@ -15,4 +15,4 @@ exporters:
     headers: { X-Scope-OrgID: "${env:HEARTH_TENANT:-anonymous}" }
 service:
   pipelines:
-    profiles: { receivers: [otlp], exporters: [otlp] }
+    profiles: { receivers: [otlp], exporters: [otlp_grpc] }

@@ -10,10 +10,10 @@ processors:
     attributes: [{ action: insert, key: host.name, value: "${env:HOSTNAME:-unknown}" }]
 exporters:
   # For a server with tokens, add what `hearth token new --url …` prints as a second --config.
-  otlphttp:
+  otlp_http:
     endpoint: ${env:HEARTH_URL:-http://localhost:4040}
 service:
   # Another Collector on this host may already use the port for metrics.
   telemetry: { metrics: { level: none } }
   pipelines:
-    profiles: { receivers: [profiling], processors: [resource], exporters: [otlphttp] }
+    profiles: { receivers: [profiling], processors: [resource], exporters: [otlp_http] }

@@ -210,7 +210,7 @@ export const SENDERS: readonly (Sender | Calibration)[] = [
   ...["grpc", "http"].map((protocol) => ({
     name: `collector-${protocol}`,
     installation: COLLECTOR,
-    commands: [`EXPORTER=${protocol === "grpc" ? "otlp" : "otlphttp"} sh -e collector/run.sh`],
+    commands: [`EXPORTER=otlp_${protocol} sh -e collector/run.sh`],
     expectations: [GO_CPU],
   })),
   {

@@ -83,13 +83,13 @@ pyroscope.configure(
     },
     {
       name: "OpenTelemetry",
-      hint: "Start the Collector with --feature-gates=+service.profilesSupport.",
+      hint: "Start the Collector, version 0.144 or later, with --feature-gates=+service.profilesSupport.",
       code: `exporters:
-  otlphttp:
+  otlp_http:
     endpoint: ${url}${headers && `\n    headers: { ${headers} }`}
 service:
   pipelines:
-    profiles: { receivers: [otlp], exporters: [otlphttp] }`,
+    profiles: { receivers: [otlp], exporters: [otlp_http] }`,
     },
     {
       name: "eBPF",
@@ -102,11 +102,11 @@ helm upgrade hearth CHART --reuse-values --set ebpf.enabled=true${withTenant(` \
 #     --feature-gates=+service.profilesSupport
 receivers: { profiling: {} }
 exporters:
-  otlphttp:
+  otlp_http:
     endpoint: ${url}${headers && `\n    headers: { ${headers} }`}
 service:
   pipelines:
-    profiles: { receivers: [profiling], exporters: [otlphttp] }`,
+    profiles: { receivers: [profiling], exporters: [otlp_http] }`,
     },
   ];
 }

@@ -111,7 +111,7 @@ function NamingAdvice({ name }: { readonly name: string }): VNode {
       programs that run in one interpreter then form one service. To name them, set{" "}
       <code>OTEL_SERVICE_NAME</code> for the profiled process, or set the resource attribute{" "}
       <code>service.name</code>. On Kubernetes, use the chart’s <code>ebpf.enabled</code>, or add the{" "}
-      <code>k8sattributes</code> processor to your own Collector. For the Java agent in OTLP mode, append{" "}
+      <code>k8s_attributes</code> processor to your own Collector. For the Java agent in OTLP mode, append{" "}
       <code>?name=my-service</code> to its server address. Other senders set the <code>service_name</code>{" "}
       label.
     </p>

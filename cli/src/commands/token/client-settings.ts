@@ -163,10 +163,10 @@ function collectorLines({ url, token, tenant }: Access): ReturnType<Client["line
   ];
   return [
     "exporters:",
-    "  otlphttp:",
+    "  otlp_http:",
     `    endpoint: ${url}`,
     ...headers,
-    "  otlp:",
+    "  otlp_grpc:",
     `    endpoint: "${hostname}:${port || (isSecure ? 443 : 80)}"`,
     !isSecure && "    tls: { insecure: true }",
     ...headers,

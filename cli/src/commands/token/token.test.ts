@@ -168,5 +168,5 @@ it.each(["http://hearth", "https://[::1]:4040/prefix"])("the settings in YAML ar
   ]);
   // The eBPF profiler's Collector has no extension for tokens.
   const exporter = { headers: { Authorization: "Bearer t", "X-Scope-OrgID": "a" } };
-  expect(parse(files[0]!.text)).toMatchObject({ exporters: { otlp: exporter, otlphttp: exporter } });
+  expect(parse(files[0]!.text)).toMatchObject({ exporters: { otlp_grpc: exporter, otlp_http: exporter } });
 });

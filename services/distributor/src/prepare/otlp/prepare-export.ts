@@ -277,7 +277,7 @@ function exportWarnings(serviceNames: readonly string[]): readonly string[] {
   if (first === undefined || others.length > 0 || !isUnknownService(first)) return [];
   return [
     `the export has no service name, so its profiles are stored as ${shorten(first)}; ` +
-      "set the resource attribute service.name (OTEL_SERVICE_NAME in SDKs, the k8sattributes or resource " +
+      "set the resource attribute service.name (OTEL_SERVICE_NAME in SDKs, the k8s_attributes or resource " +
       "processor in a Collector), or add ?name=my-service to the URL (PYROSCOPE_SERVER_ADDRESS in the Java agent)",
   ];
 }

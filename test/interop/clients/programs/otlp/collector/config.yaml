@@ -4,7 +4,7 @@ receivers:
     protocols:
       grpc: { transport: unix, endpoint: collector.sock }
 exporters:
-  otlp: { compression: zstd }
+  otlp_grpc: { compression: zstd }
 service:
   telemetry:
     # By default, the Collector serves its own metrics on a fixed port.

@@ -9,7 +9,8 @@ import { parseRecording, type RecordingOptions } from "./parsers/parsers.ts";
 
 const DEFAULT_PART_BYTES = 16 * 2 ** 20;
 
-export interface ReadOptions extends FormatHints, Pick<RecordingOptions, "fillLabelsUpTo"> {
+export interface ReadOptions
+  extends FormatHints, Pick<RecordingOptions, "fillLabelsUpTo" | "keepsSampledWaits"> {
   /**
    * The sender's description of an upload. Without this, the values of formats that state no
    * unit stay plain counts. With it, they are CPU samples at 100 Hz unless it says otherwise.
@@ -96,7 +97,7 @@ function* convert(
 function parse(
   format: RecordingFormat,
   content: Uint8Array,
-  { upload, keepsRawPerfStacks = false, fillLabelsUpTo, warn }: ReadOptions,
+  { upload, keepsRawPerfStacks = false, fillLabelsUpTo, keepsSampledWaits, warn }: ReadOptions,
 ): Iterable<ParsedProfile> {
   // A sample rate of 0 stops a parser from converting sample counts to time.
   if (format === "perf" && keepsRawPerfStacks)
@@ -110,6 +111,7 @@ function parse(
     suffix: statesUnits === "always" ? undefined : upload?.suffix,
     agentLabels: upload?.agentLabels?.(),
     fillLabelsUpTo,
+    keepsSampledWaits,
     warn,
   });
 }

@@ -13,8 +13,11 @@ export interface EventRule {
   readonly weights: readonly (readonly string[])[];
   /** The time that a weight of 1 represents, for events that are sampled at a fixed interval. */
   readonly intervalNanos?: number;
-  /** Set if one object is sampled per this many bytes, and so stands for others of its size. */
-  readonly intervalBytes?: number;
+  /**
+   * Set if one event is sampled each time that the sum of a field has grown by `interval`, in bytes
+   * or nanoseconds. A smaller event then stands for others of its size.
+   */
+  readonly sampledBy?: { readonly field: string; readonly interval: number };
   /** Selects events by their thread state. */
   readonly acceptsState?: (state: string) => boolean;
   /** Whether the events describe one moment, in which case they must not be spread over time. */
@@ -109,7 +112,10 @@ function candidateRules(eventType: string, settings: Settings, statedNanos?: num
     case "profiler.WallClockSample":
       return wallRules.map((each) => ({ ...each, weights: [["samples"]] }));
     case "profiler.LiveObject":
-      return [{ ...snapshot(LIVE), intervalBytes: settings.allocIntervalBytes }];
+      return [sampled(snapshot(LIVE), "allocationSize", settings.allocIntervalBytes)];
+    case "jdk.JavaMonitorEnter":
+    case "jdk.ThreadPark":
+      return [sampled(FIXED_RULES.get(eventType)!, "duration", settings.lockIntervalNanos)];
     case "jdk.NativeMethodSample":
       return [{ ...NATIVE, intervalNanos }];
     case "jdk.ExecutionSample": {
@@ -166,4 +172,8 @@ function timed(name: string, sizeField?: string): EventRule {
 
 function snapshot(base: EventRule): EventRule {
   return { ...base, isSnapshot: true };
+}
+
+function sampled(base: EventRule, field: string, interval: number): EventRule {
+  return interval > 0 ? { ...base, sampledBy: { field, interval } } : base;
 }

@@ -35,6 +35,8 @@ export interface JfrOptions extends ParseOptions {
    * of 0 turns them off.
    */
   readonly fillLabelsUpTo?: number | undefined;
+  /** Leaves waits for locks as they were sampled, as Pyroscope does, instead of scaling them. */
+  readonly keepsSampledWaits?: boolean | undefined;
 }
 
 /**
@@ -66,6 +68,7 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
     const previous = settings;
     // async-profiler writes its settings only to the first chunk.
     settings = events.readSettings() ?? previous;
+    if (options.keepsSampledWaits) settings.lockIntervalNanos = 0;
     settings.detectCpuTimeSampler(events.typeNames, previous);
     lostSampleCount += events.lostSampleCount;
     withoutStackCount += events.readSamples(settings, profiles);

@@ -43,6 +43,11 @@ interface Factor {
   readonly divisor: number;
 }
 
+/** The field by whose sum the profiler selects events, and the growth of that sum per event. */
+interface Sampling extends Factor {
+  readonly interval: number;
+}
+
 /** Turns events of one type into the samples of one profile. */
 export class SampleCollector {
   withoutStackCount = 0;
@@ -54,7 +59,7 @@ export class SampleCollector {
   readonly #timeColumn: number;
   readonly #lastSlice: number;
   readonly #scale: number;
-  readonly #intervalBytes: number | undefined;
+  readonly #sampledBy: Sampling | undefined;
   readonly #factors: readonly (readonly Factor[])[];
   /**
    * Caches sample indexes. The key is the two halves of a stack's ID, and a third number that
@@ -75,7 +80,11 @@ export class SampleCollector {
     this.#timeColumn = event.column("startTime");
     this.#lastSlice = rule.isSnapshot === true ? 0 : slices.count - 1;
     this.#scale = rule.intervalNanos ?? 1;
-    this.#intervalBytes = rule.intervalBytes;
+    const { sampledBy } = rule;
+    this.#sampledBy = sampledBy && {
+      ...factorOf(event, sampledBy.field, chunk)!,
+      interval: sampledBy.interval,
+    };
     this.#factors = rule.weights.map((names) => names.flatMap((name) => factorOf(event, name, chunk) ?? []));
     this.#sampleOf = new Int32Array(event.low.length / event.width);
     this.#values = new Float64Array(this.#sampleOf.length);
@@ -97,7 +106,7 @@ export class SampleCollector {
     for (const [type, factors] of this.#factors.entries()) {
       this.#values.fill(this.#scale, 0, count);
       for (const factor of factors) this.#multiplyBy(factor, count);
-      if (this.#intervalBytes !== undefined) this.#scaleToInterval(this.#intervalBytes, count);
+      if (this.#sampledBy !== undefined) this.#scaleToInterval(this.#sampledBy, count);
       this.#addValues(type, count);
     }
   }
@@ -135,16 +144,16 @@ export class SampleCollector {
   }
 
   /**
-   * The profiler samples one object per `intervalBytes` allocated, so a smaller object stands for
+   * The profiler samples one object per `interval` bytes allocated, so a smaller object stands for
    * that many bytes, and a larger one for itself. async-profiler weighs allocations in the same
-   * way, so the live heap and the allocations agree.
+   * way, so the live heap and the allocations agree. The same goes for waits and nanoseconds.
    */
-  #scaleToInterval(intervalBytes: number, count: number): void {
+  #scaleToInterval({ column, divisor, interval }: Sampling, count: number): void {
     const { low, high, width } = this.#event;
     const values = this.#values;
-    for (let index = 0, at = this.#event.column("allocationSize"); index < count; index++, at += width) {
-      const size = joinHalves(low[at]!, high[at]!);
-      if (size > 0 && size < intervalBytes) values[index] = (values[index]! * intervalBytes) / size;
+    for (let index = 0, at = column; index < count; index++, at += width) {
+      const size = Math.floor(joinHalves(low[at]!, high[at]!) / divisor);
+      if (size > 0 && size < interval) values[index] = (values[index]! * interval) / size;
     }
   }
 

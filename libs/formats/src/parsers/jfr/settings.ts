@@ -8,6 +8,7 @@ export const CONFIGURED_TYPES = new Set([
   "jdk.ActiveRecording",
   CPU_TIME_SAMPLE,
   "jdk.ExecutionSample",
+  "jdk.JavaMonitorEnter",
   "jdk.NativeMethodSample",
   "jdk.ObjectAllocationInNewTLAB",
   "profiler.WallClockSample",
@@ -29,6 +30,8 @@ export class Settings {
   #isCpuTimeEnabled = false;
   /** async-profiler's `alloc` option. 0 selects the default interval. */
   allocBytes: number | undefined;
+  /** async-profiler's `lock` option: the waiting time per sampled wait. With 0, it records all. */
+  lockIntervalNanos = 0;
   /** async-profiler's `interval` option. 0 selects the default interval. */
   #intervalNanos: number | undefined;
   /** async-profiler's `wall` option. 0 selects the default interval. */
@@ -43,6 +46,7 @@ export class Settings {
     else if (name === "interval") this.#intervalNanos = parseNanos(value());
     else if (name === "wall") this.#wallNanos = parseNanos(value());
     else if (name === "alloc") this.allocBytes = parseBytes(value());
+    else if (name === "lock") this.lockIntervalNanos = parseNanos(value()) ?? 0;
     else if (name === "enabled" && value() === "true") this.#enable(eventType);
     else if (name === "period")
       this.#periodNanos.set(eventType, parseNanos(value()) || (this.#periodNanos.get(eventType) ?? 0));

@@ -60,6 +60,7 @@ export function extractProfiles(
       retime: timelineOf(description, options),
     },
     fillLabelsUpTo: limits.jfrLabels ? maxSampleLabels(description, limits) : 0,
+    keepsSampledWaits: limits.keepsStatedTimes,
     maxPartBytes: Math.min(limits.maxProfileSizeBytes || Infinity, MAX_PART_BYTES),
     maxPartSamples: limits.maxProfileStacktraceSamples || Infinity,
     warn,

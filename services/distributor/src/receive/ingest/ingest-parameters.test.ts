@@ -1,11 +1,18 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import { parseApplicationName } from "./ingest-parameters.ts";
+import { parseApplicationName, parseIngestParameters } from "./ingest-parameters.ts";
 
 const parsed = (text: string): string => {
   const { service, tags } = parseApplicationName(text);
   return [service, ...tags.map(({ name, value }) => `${name}=${value}`)].join(" ");
 };
+
+it("ignores the times that the Go SDK sends without automatic uploads, but no other negative ones", () => {
+  const parse = (time: string): object =>
+    parseIngestParameters(new URLSearchParams({ name: "app", from: time, until: time }), "", 1n).description;
+  expect(parse("-6795364578871345158")).toMatchObject({ fromNanos: undefined, untilNanos: undefined });
+  expect(() => parse("-1700000000")).toThrow("from: not a time");
+});
 
 describe("parseApplicationName", () => {
   it.each([

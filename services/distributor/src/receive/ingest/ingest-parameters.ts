@@ -22,6 +22,12 @@ export interface IngestParameters {
 }
 
 /**
+ * The Go SDK rounds `from` and `until` down to its upload interval. `DisableAutomaticResets` makes
+ * that 292 years, so both are this day in 1754.
+ */
+const GO_UNKNOWN_TIME = "-6795364578871345158";
+
+/**
  * Parses the query parameters of an `/ingest` request. If a parameter is repeated, its first value
  * is used.
  *
@@ -34,7 +40,9 @@ export function parseIngestParameters(
 ): IngestParameters {
   const text = (name: string): string => query.get(name) ?? "";
   const time = (name: string): bigint | undefined =>
-    text(name) === "" ? undefined : parseTimeParameter(name, text(name), nowNanos);
+    text(name) === "" || text(name) === GO_UNKNOWN_TIME
+      ? undefined
+      : parseTimeParameter(name, text(name), nowNanos);
   const format = statedFormat(text("format"), contentType);
   const sampleRateHz = parseRate(text("sampleRate"));
   const ignored = Object.entries({ format, sampleRate: sampleRateHz }).filter(

@@ -21,15 +21,13 @@ def main():
         basic_auth_password=os.environ.get("PYROSCOPE_BASIC_AUTH_PASSWORD", ""),
         # Hearth recognizes releases by this label.
         tags={"version": VERSION},
-        # Also record code that releases the GIL, such as hashing, compression and NumPy.
-        gil_only=False,
+        # Unlike the default profiler, this one does not count waiting for a core as CPU time.
+        cpu_implementation=pyroscope.ProfilerImplementation.Signal,
     )
 
     start = time.thread_time()
-    for order in range(ORDER_COUNT):
-        # This label applies only to the samples that are taken inside the block.
-        with pyroscope.tag_wrapper({"channel": "web" if order % 2 == 0 else "app"}):
-            handle_order()
+    for _ in range(ORDER_COUNT):
+        handle_order()
         time.sleep(0.05)
     # You can compare the flame graph with what the operating system has counted.
     print(f"{ORDER_COUNT} orders used {(time.thread_time() - start) * 1000:.0f} ms of CPU time")

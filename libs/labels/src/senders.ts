@@ -102,7 +102,9 @@ const TABLE = {
     spyNames: ["pyspy"],
     scope: "pyroscope/python",
     prefixesFiles: "relative",
-    cpuIncludesWaiting: true,
+    notes: [
+      "CPU time includes waiting for a core, except with [the signal profiler](../getting-started/send-profiles.md#python).",
+    ],
   },
   rubySdk: {
     title: "Ruby SDK",

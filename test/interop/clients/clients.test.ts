@@ -114,7 +114,7 @@ it.each([
   "ui/src/onboarding/snippets.ts",
 ])("%s sets up Python's SDK as it is calibrated", (path) => {
   expect(readFileSync(join(import.meta.dirname, "..", "..", "..", path), "utf8")).toMatch(
-    /^ +gil_only=False,/mu,
+    /^ +cpu_implementation=pyroscope\.ProfilerImplementation\.Signal,/mu,
   );
 });
 

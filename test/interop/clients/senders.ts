@@ -32,7 +32,8 @@ const CONTENDED_NANOS = 1e9;
 const STATIC_LABELS = { region: "eu" };
 const ALL_LABELS = { ...STATIC_LABELS, task: "checkout" };
 
-// The examples run as their slow version. Half of their orders have the label `channel="web"`.
+// The examples run as their slow version. Except in Python, half of their orders have the label
+// `channel="web"`.
 const EXAMPLE_LABELS = { version: "1.1.0" };
 const EXAMPLE_ORDERS = 100;
 
@@ -134,7 +135,11 @@ export const SENDERS: readonly (Sender | Calibration)[] = [
       ...orderCpu(NODE_ORDER, { profileType: "wall:wall:nanoseconds:wall:nanoseconds", countsWaiting: true }),
     ],
   ),
-  example("python", ["python3"], orderCpu(/;main;handle_order$/u, { countsWaiting: true })),
+  example(
+    "python",
+    ["python3"],
+    [cpu(/;main;handle_order$/u, { labels: EXAMPLE_LABELS, amount: { shareOfPrintedCpuTime: 1 } })],
+  ),
   example("java", ["java", "javac", "mvn"], orderCpu(/;Shop\.main;.*;Shop\.handleOrder$/u)),
   {
     name: "java-manual",

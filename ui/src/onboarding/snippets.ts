@@ -71,14 +71,15 @@ Pyroscope.start();`,
     },
     {
       name: "Python",
-      hint: "Install the pyroscope-io package. The first profiles arrive after 10 seconds.",
+      hint: "Install pyroscope-io 2.0.1 or later. If your server forks, run this only in its workers. The first profiles arrive after 10 seconds.",
       code: `${withToken("import os\n")}import pyroscope
 
 pyroscope.configure(
   application_name="my-service",
   server_address="${url}",${withTenant(`\n  tenant_id="${tenant}",`)}${withToken('\n  basic_auth_username="hearth",\n  basic_auth_password=os.environ["HEARTH_TOKEN"],')}
   tags={"version": "1.0.0"},
-  gil_only=False,  # Also record code that releases the GIL.
+  # Counts real CPU time, but ignores the labels of tag_wrapper.
+  cpu_implementation=pyroscope.ProfilerImplementation.Signal,
 )`,
     },
     {

@@ -91,7 +91,7 @@ function describeVerdict(finding: Measured, context: SummaryContext, details: De
   if (causes.length > 0) return "Cost moved between functions, and the sum is about the same.";
   const gil =
     details.isPython && resource === "CPU"
-      ? " Python's SDK misses most native code unless `gil_only` is off."
+      ? " Python's default profiler misses most native code unless `gil_only` is off."
       : "";
   return (
     `No function clearly changed. Noise can hide changes of up to ${percent(finding.smallestVisibleChange)} of the total ` +

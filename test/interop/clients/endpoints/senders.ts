@@ -28,7 +28,7 @@ const JAVA = installation("java", {
 const NODE = installation("node", { tools: ["node", "npm"], download: ["npm install"] });
 const PYTHON = installation("python", {
   tools: ["python3"],
-  download: ["python3 -m venv venv", "venv/bin/pip install pyroscope-io==1.4.0"],
+  download: ["python3 -m venv venv", "venv/bin/pip install pyroscope-io==2.0.1"],
 });
 
 export const ENDPOINT_SENDERS: readonly RunnableSender[] = [
@@ -61,6 +61,10 @@ export const ENDPOINT_SENDERS: readonly RunnableSender[] = [
     running(/in_pool$/u, UNLABELED),
     running(/other_task$/u, LABELED),
     seconds(0, CPU, /handle_request;sleep$/u),
+  ]),
+  sender("python-signal", PYTHON, "venv/bin/python main.py signal", [
+    seconds(1, CPU, /handle_request;burn$/u, UNLABELED),
+    seconds(1, CPU, /in_pool$/u, UNLABELED),
   ]),
   sender("python-waiting", PYTHON, "venv/bin/python main.py waiting", [
     seconds(1, CPU, /handle_request;sleep$/u, LABELED),

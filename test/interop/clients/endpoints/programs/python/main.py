@@ -55,6 +55,7 @@ pyroscope.configure(
     basic_auth_password=os.environ["PYROSCOPE_BASIC_AUTH_PASSWORD"],
     oncpu="waiting" not in sys.argv,
     gil_only="gil-only" in sys.argv,
+    cpu_implementation=getattr(pyroscope.ProfilerImplementation, "Signal" if "signal" in sys.argv else "PySpy"),
 )
 time.sleep(1)  # The sampler starts in the background.
 serve("/export")

@@ -92,6 +92,11 @@ export const SUITES = {
     needs: "the toolchains of their languages",
     file: "test/interop/clients/run.ts",
   },
+  "sdk-options": {
+    about: "Runs the SDKs with each option that changes times, names or units, and checks the charts.",
+    needs: "Linux, go, npm, python3, a JDK and mvn",
+    file: "test/interop/clients/calibration/try-options.ts",
+  },
   releases: {
     about: "Records real services with known regressions, and counts how many are found.",
     needs: "Linux, go, npm, python3, a JDK and mvn",

@@ -6,14 +6,12 @@ import type { Outcome } from "../summary.ts";
 import { failureOf, runProgram, type TrialContext } from "../trial.ts";
 import type { Calibration } from "./calibrations.ts";
 import { checkViews } from "./measure.ts";
-import { parseReadings } from "./truth.ts";
+import { parseReadings, type Reading } from "./truth.ts";
 import { fetchTotals, fetchViews } from "./views.ts";
 
 /** The SDKs keep their default intervals, and Node.js needs this long for three uploads. */
 const RUN_SECONDS = 185;
-/** These parts of a run contain the program's setup, or may not have been uploaded. */
-const WARM_UP_MS = 35_000;
-const TAIL_MS = 20_000;
+const DEFAULT_MARGINS = { warmUpMs: 35_000, tailMs: 20_000 };
 
 /** Installs the programs one by one, runs them all at once, and checks their charts. */
 export async function calibrate(
@@ -39,7 +37,8 @@ export async function calibrate(
   await Promise.allSettled(outputs);
   for (const [index, { calibration }] of installed.entries()) {
     try {
-      outcomes.push(await checkCharts(calibration, await outputs[index]!, context, signal));
+      const readings = readingsOf(await outputs[index]!);
+      outcomes.push(await checkCharts(calibration, readings, context, signal));
     } catch (error) {
       outcomes.push(failureOf(calibration.name, error, signal));
     }
@@ -47,22 +46,29 @@ export async function calibrate(
   return outcomes;
 }
 
-async function checkCharts(
-  { name, measures }: Calibration,
-  output: string,
-  { url, readToken }: TrialContext,
-  signal: AbortSignal,
-): Promise<Outcome> {
+/** @throws if the program printed no readings. */
+export function readingsOf(output: string): Reading[] {
   const readings = parseReadings(output);
   if (readings.length === 0) throw new Error(`the program printed no readings\n${lastLines(output)}`);
-  const [startUnixMs, endUnixMs] = [Math.round(readings[0]!.unixMs), Math.round(readings.at(-1)!.unixMs)];
-  const scope = { url, token: readToken, service: name, startUnixMs, endUnixMs };
-  const steady = { fromMs: startUnixMs + WARM_UP_MS, toMs: endUnixMs - TAIL_MS };
+  return readings;
+}
+
+/** Compares the charts of a program that has ended with its readings. */
+export async function checkCharts(
+  { name, measures, unmeasured, margins = DEFAULT_MARGINS }: Calibration,
+  readings: readonly Reading[],
+  { url, readToken }: Pick<TrialContext, "url" | "readToken">,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const [firstUnixMs, endUnixMs] = [Math.round(readings[0]!.unixMs), Math.round(readings.at(-1)!.unixMs)];
+  const steady = { fromMs: firstUnixMs + margins.warmUpMs, toMs: endUnixMs - margins.tailMs };
+  // The steps begin with the range, so that even a short run has a whole one of each length.
+  const scope = { url, token: readToken, service: name, startUnixMs: steady.fromMs, endUnixMs };
   const verdicts = [];
   for (const measure of measures)
     verdicts.push(checkViews(measure, await fetchViews(scope, measure, steady, signal), readings));
   for (const { profileTypeId: id } of (await fetchTotals(scope, signal)).profileTypes) {
-    if (!measures.some(({ profileType }) => profileType === commonTypeId(id)))
+    if (!measures.some(({ profileType }) => profileType === commonTypeId(id)) && !unmeasured?.test(id))
       verdicts.push({ isMet: false, message: `${id} arrived, but has no measure` });
   }
   const metCount = verdicts.filter(({ isMet }) => isMet).length;

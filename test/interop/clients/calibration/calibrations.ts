@@ -9,6 +9,10 @@ import type { Quantity } from "./truth.ts";
 export interface Calibration extends Program {
   /** A type that arrives but is not listed here fails the calibration. */
   readonly measures: readonly Measure[];
+  /** Matches the types that may arrive without a measure, because nothing tells their true values. */
+  readonly unmeasured?: RegExp | undefined;
+  /** These parts of a run contain the program's setup, or may not have been uploaded. */
+  readonly margins?: { readonly warmUpMs: number; readonly tailMs: number };
 }
 
 const SAMPLES_PER_NANO = 1e-7;
@@ -20,10 +24,7 @@ const JAVA_SAMPLER_TOLERANCE = 0.45;
 const JAVA_UPLOAD_SECONDS = 10;
 
 const CPU = rate("process_cpu:cpu:nanoseconds:cpu:nanoseconds", "cpuNanos");
-/**
- * A profiler that samples by the clock also counts a thread that waits for a core. Java's and
- * Python's do, and both upload every 10 seconds.
- */
+/** A profiler that samples by the clock also counts a thread that waits for a core. */
 const RUNNING: Measure = { ...CPU, atMost: "runnableNanos", profileMs: 10_000 };
 const WALL = rate("wall:wall:nanoseconds:wall:nanoseconds", "wallNanos");
 const HEAP = level("memory:inuse_space:bytes:space:bytes", "heldBytes");
@@ -42,10 +43,10 @@ const JAVA = installation("java", {
 const PYTHON = {
   installation: installation("python", {
     tools: ["python3"],
-    download: ["python3 -m venv venv", "venv/bin/pip install pyroscope-io==1.4.0"],
+    download: ["python3 -m venv venv", "venv/bin/pip install pyroscope-io==2.0.1 gunicorn==27.0.1"],
   }),
   commands: ["venv/bin/python main.py"],
-  measures: [RUNNING, ...MEMORY],
+  measures: [{ ...CPU, profileMs: 10_000 }, ...MEMORY],
 };
 
 export const CALIBRATIONS: readonly Calibration[] = [
@@ -86,7 +87,10 @@ export const CALIBRATIONS: readonly Calibration[] = [
           JAVA_OBJECT_BYTES / JAVA_ALLOC_BYTES,
         ),
         // The program frees nothing, but the agent knows only the objects since its last upload.
-        level("memory:live_bytes:bytes:objects:count", "allocatedBytes", JAVA_UPLOAD_SECONDS),
+        {
+          ...level("memory:live_bytes:bytes:objects:count", "allocatedBytes", JAVA_UPLOAD_SECONDS),
+          isDrawnAsRate: true,
+        },
         level("memory:live:count:objects:count", "allocatedObjects", JAVA_UPLOAD_SECONDS),
       ].map((measure) => ({ ...measure, pointTolerance: JAVA_SAMPLER_TOLERANCE })),
       ...locks(),
@@ -103,6 +107,8 @@ export const CALIBRATIONS: readonly Calibration[] = [
     name: "calibration-node",
     installation: installation("node", { tools: ["node", "npm"], download: ["npm install"] }),
     commands: ["node main.js"],
+    // The first snapshot of the heap is taken after a minute.
+    margins: { warmUpMs: 65_000, tailMs: 20_000 },
     measures: [
       rate("process_cpu:cpu:nanoseconds:wall:nanoseconds", "cpuNanos"),
       // The SDK counts the samples of an idle event loop, but gives them no wall time.
@@ -112,7 +118,7 @@ export const CALIBRATIONS: readonly Calibration[] = [
       level("memory:inuse_objects:count:space:bytes", "heldObjects"),
     ],
   },
-  { name: "calibration-python", ...PYTHON, env: { WORKERS: "1" } },
+  { name: "calibration-python", ...PYTHON },
   { name: "calibration-python-workers", ...PYTHON, env: { WORKERS: "4" } },
   {
     name: "calibration-rust",

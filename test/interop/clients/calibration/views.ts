@@ -19,6 +19,8 @@ export interface View {
 export interface ViewedType {
   readonly profileType: string;
   readonly isLevel: boolean;
+  /** Marks a level that Grafana is known to divide by the step, so the check multiplies it again. */
+  readonly isDrawnAsRate?: boolean;
 }
 
 interface ChartModule {
@@ -35,10 +37,12 @@ export async function fetchViews(
   const views = await Promise.all(
     GRAFANA_STEPS_SECONDS.map((step) => fetchGrafana(scope, type, step, signal)),
   );
-  return [...views, ...(await fetchUi(scope, type, steady, signal))].map(({ points, ...view }) => ({
-    ...view,
-    points: points.filter(({ fromMs, toMs }) => fromMs >= steady.fromMs && toMs <= steady.toMs),
-  }));
+  return [...views, ...(await fetchUi(scope, type, steady, signal))].flatMap(({ points, ...view }) => {
+    const within = points.filter(({ fromMs, toMs }) => fromMs >= steady.fromMs && toMs <= steady.toMs);
+    // For rare uploads, the UI's steps are so long that a short run may not contain a whole one.
+    const isCoarse = points.some(({ fromMs, toMs }) => 2 * (toMs - fromMs) > steady.toMs - steady.fromMs);
+    return within.length === 0 && isCoarse ? [] : { ...view, points: within };
+  });
 }
 
 export async function fetchTotals(
@@ -67,7 +71,7 @@ async function fetchGrafana(
     series?: { points?: { timestamp: string; value?: number }[] }[];
   };
   const values = new Map(series?.[0]?.points?.map(({ timestamp, value = 0 }) => [Number(timestamp), value]));
-  const isDivided = grafanaDividesByStep(type.profileType);
+  const isDivided = grafanaDividesByStep(type.profileType) && !type.isDrawnAsRate;
   const points = [];
   for (let toMs = scope.startUnixMs; toMs <= scope.endUnixMs; toMs += step * 1000) {
     const drawn = (values.get(toMs) ?? NaN) / (isDivided ? step : 1);

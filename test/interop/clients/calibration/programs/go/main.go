@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"log"
 	"os"
@@ -33,8 +34,10 @@ func main() {
 	runtime.SetMutexProfileFraction(5)
 	runtime.SetBlockProfileRate(5)
 	// Go reports allocations up to its last collection, so we collect as often as a busy service.
-	debug.SetGCPercent(10)
-	_, err := pyroscope.Start(pyroscope.Config{
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(10)
+	}
+	config := pyroscope.Config{
 		ApplicationName:   os.Getenv("SERVICE"),
 		ServerAddress:     os.Getenv("SERVER_URL"),
 		BasicAuthUser:     os.Getenv("PYROSCOPE_BASIC_AUTH_USER"),
@@ -42,31 +45,43 @@ func main() {
 		ProfileTypes: append(pyroscope.DefaultProfileTypes, pyroscope.ProfileGoroutines,
 			pyroscope.ProfileMutexCount, pyroscope.ProfileMutexDuration,
 			pyroscope.ProfileBlockCount, pyroscope.ProfileBlockDuration),
-	})
+	}
+	if err := json.Unmarshal([]byte(cmp.Or(os.Getenv("OPTIONS"), "{}")), &config); err != nil {
+		log.Fatal(err)
+	}
+	profiler, err := pyroscope.Start(config)
 	if err != nil {
 		log.Fatal(err)
 	}
+	defer profiler.Stop()
+	go func() {
+		interval, _ := time.ParseDuration(os.Getenv("FLUSH_INTERVAL"))
+		for range time.Tick(interval) {
+			profiler.Flush(true)
+		}
+	}()
+	objectsPerTick, _ := strconv.Atoi(cmp.Or(os.Getenv("OBJECTS_PER_TICK"), "65536"))
 	for i := range held {
 		held[i] = new([objectBytes]byte)
 	}
 	for range 5000 {
 		go time.Sleep(time.Hour)
 	}
-	start, allocated := time.Now(), 0
+	start, memory := time.Now(), new(runtime.MemStats)
 	for next := start; time.Since(start).Seconds() < float64(seconds); next = next.Add(tick) {
 		time.Sleep(time.Until(next))
 		for end := cpuTime() + tick/20; cpuTime() < end; {
 			for range 100_000 {
 			}
 		}
-		for range 65_536 {
+		for range objectsPerTick {
 			garbage = make([]byte, objectBytes)
-			allocated++
 		}
 		contend()
+		runtime.ReadMemStats(memory)
 		json.NewEncoder(os.Stdout).Encode(map[string]any{
 			"pid": os.Getpid(), "unixMs": time.Now().UnixMilli(), "cpuNanos": cpuTime(),
-			"allocatedObjects": allocated, "allocatedBytes": allocated * objectBytes,
+			"allocatedObjects": memory.Mallocs, "allocatedBytes": memory.TotalAlloc,
 			"heldObjects": len(held), "heldBytes": len(held) * objectBytes,
 			"goroutines": runtime.NumGoroutine(), "waitNanos": waitNanos.Load(), "waits": waits.Load(),
 		})

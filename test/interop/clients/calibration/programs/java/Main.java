@@ -8,6 +8,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -18,8 +20,12 @@ public class Main {
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
   private static final List<byte[]> LEAK = new ArrayList<>(1 << 22);
   private static final AtomicLong WAIT_NANOS = new AtomicLong();
-  private static final boolean IS_WALL = "wall".equals(System.getenv("PYROSCOPE_PROFILER_EVENT"));
+  private static final boolean COUNTS_WAITING =
+      "wall".equals(System.getenv("PYROSCOPE_PROFILER_EVENT"))
+          || "JFR".equals(System.getenv("PYROSCOPE_PROFILER_TYPE"));
   private static final Map<String, Long> QUEUED_NANOS = new HashMap<>();
+  // Every new thread would reseed the random numbers of the JVM's allocation sampler.
+  private static final ExecutorService WAITERS = Executors.newFixedThreadPool(2);
   private static volatile long sink;
 
   public static void main(String[] args) throws Exception {
@@ -37,7 +43,7 @@ public class Main {
       wallNanos += (nowMs - lastMs) * 1_000_000 * new File("/proc/self/task").list().length;
       lastMs = nowMs;
       long cpuNanos = self.info().totalCpuDuration().get().toNanos();
-      long runnableNanos = cpuNanos + (IS_WALL ? queuedNanos() : 0);
+      long runnableNanos = cpuNanos + (COUNTS_WAITING ? queuedNanos() : 0);
       long bytes = (long) LEAK.size() * OBJECT_BYTES;
       System.out.println(
           "{\"pid\":" + self.pid() + ",\"unixMs\":" + nowMs + ",\"wallNanos\":" + wallNanos
@@ -46,6 +52,7 @@ public class Main {
               + ",\"waits\":" + tick + ",\"waitNanos\":" + WAIT_NANOS + "}");
       Thread.sleep(Math.max(0, startMs + tick * TICK_MS - nowMs));
     }
+    WAITERS.shutdown();
   }
 
   /** Returns how long all threads have waited for a core, including the compiler's. */
@@ -73,8 +80,8 @@ public class Main {
     ReentrantLock lock = new ReentrantLock();
     lock.lock();
     synchronized (lock) {
-      new Thread(lock::lock).start();
-      new Thread(() -> enter(lock)).start();
+      WAITERS.execute(lock::lock);
+      WAITERS.execute(() -> enter(lock));
       Thread.sleep(TICK_MS / 4);
     }
     lock.unlock();

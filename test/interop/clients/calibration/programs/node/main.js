@@ -1,4 +1,5 @@
 import { setTimeout } from "node:timers/promises";
+import { getHeapStatistics } from "node:v8";
 
 import Pyroscope from "@pyroscope/nodejs";
 
@@ -6,14 +7,16 @@ const TICK_MS = 500;
 const OBJECT_BYTES = 256;
 const HEADER_BYTES = 16;
 
+const options = JSON.parse(process.env.OPTIONS ?? "{}");
 Pyroscope.init({
   appName: process.env.SERVICE,
   serverAddress: process.env.SERVER_URL,
   basicAuthUser: process.env.PYROSCOPE_BASIC_AUTH_USER,
   basicAuthPassword: process.env.PYROSCOPE_BASIC_AUTH_PASSWORD,
-  wall: { collectCpuTime: true },
+  ...options,
+  wall: { collectCpuTime: true, ...options.wall },
   // The held objects are sampled only once, so the default could be off for the whole run.
-  heap: { samplingIntervalBytes: 65_536 },
+  heap: { samplingIntervalBytes: 65_536, ...options.heap },
 });
 Pyroscope.startHeapProfiling();
 
@@ -36,7 +39,7 @@ for (let nextMs = performance.now(); performance.now() < endMs; nextMs += TICK_M
     wallNanos: performance.now() * 1e6,
     busyNanos,
     heldObjects: held.length,
-    heldBytes: held.length * OBJECT_BYTES,
+    heldBytes: getHeapStatistics().used_heap_size,
   };
   process.stdout.write(`${JSON.stringify(reading)}\n`);
 }

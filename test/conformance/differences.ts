@@ -25,6 +25,10 @@ export const differences: Readonly<Record<string, Difference>> = {
     reason: "some agents send sample types such as cpu-time; they are stored with underscores",
     better: { status: 200, contentType: "application/json", body: {} },
   },
+  "errors-push/samples-16001": {
+    reason: "samples count towards their limit after equal ones are merged; the .NET agent merges none",
+    better: { status: 200, contentType: "application/json", body: {} },
+  },
   "query-go-pgo/keep-all-joined": {
     reason: "call sites keep their line, even if they are the leaf of another stack",
     // This recording has the whole stacks. It counts samples of 10 ms each instead of nanoseconds.

@@ -282,12 +282,13 @@ class ExportConverter {
     actions: PartActions | undefined,
   ): { groups: readonly GroupBuilder[]; limitedLabels: readonly string[] } {
     const { samples } = this.#exported;
-    this.#checkSampleCount(actions?.keptSampleCount ?? profile.endSample - profile.firstSample);
     const rules: ValueRules = {
       scale: kind.isScaledByPeriod ? profile.period : 1n,
       hasManyValues: kind.hasManyValues,
     };
     const { series, weights } = this.#weighSeries(profile, scopeLabels, actions, rules);
+    // Samples of different series never merge, so we need not build the labels of too many.
+    this.#checkSampleCount(weights.size);
     const limited = limitSeries(weights, {
       scope: scopeLabels,
       profileName: kind.name,
@@ -295,6 +296,7 @@ class ExportConverter {
       hasOnlyBuiltInRules: this.#options.hasOnlyBuiltInRules ?? false,
     });
     const groups = new Map<Labels, GroupBuilder>();
+    let mergedCount = 0;
     for (let i = profile.firstSample; i < profile.endSample; i++) {
       const position = i - profile.firstSample;
       const action = actions?.of(position) ?? "keep";
@@ -315,8 +317,9 @@ class ExportConverter {
       }
       let group = groups.get(labels);
       if (group === undefined) groups.set(labels, (group = new GroupBuilder(labels, this.#links)));
-      group.add(stacktrace, link, value);
+      if (group.add(stacktrace, link, value) && isKept) mergedCount++;
     }
+    this.#checkSampleCount(mergedCount);
     const stored = [...groups.values()];
     for (const group of stored) this.#counts.negativeValues += group.dropNegative();
     checkTotal(stored, kind);
@@ -348,7 +351,7 @@ class ExportConverter {
     if (maxSamplesPerProfile === 0 || count <= maxSamplesPerProfile) return;
     throw new RejectedProfile({
       reason: "samples_limit",
-      problem: `profile has ${count} samples, and the limit is ${maxSamplesPerProfile} (max_profile_stacktrace_samples)`,
+      problem: `profile has ${count} samples after merging equal ones, and the limit is ${maxSamplesPerProfile} (max_profile_stacktrace_samples)`,
       setting: "-validation.max-profile-stacktrace-samples",
       remedy: "send smaller profiles or raise the limit",
     });

@@ -19,18 +19,23 @@ export class GroupBuilder {
     this.#links = links;
   }
 
-  /** Adds a sample. Its value may be negative, because a profile can be a diff of two others. */
-  add(stacktrace: number, link: number, value: number | bigint): void {
+  /**
+   * Adds a sample. Its value may be negative, because a profile can be a diff of two others.
+   *
+   * @returns false if it was merged into an earlier sample.
+   */
+  add(stacktrace: number, link: number, value: number | bigint): boolean {
     const key = stacktrace * this.#links.count + link;
     const known = this.#positions.get(key);
     if (known !== undefined) {
       this.values[known] = sumOf(this.values[known]!, value);
-      return;
+      return false;
     }
     this.#positions.set(key, this.values.length);
     this.stacktraces.push(stacktrace);
     this.links.push(link);
     this.values.push(value);
+    return true;
   }
 
   /**

@@ -31,8 +31,6 @@ export class PartActions {
   readonly series: readonly SampleSeries[];
   readonly #services: readonly string[];
   readonly #actions = new Map<string, PartAction>();
-  /** The number of samples in the parts that are kept as they are. */
-  readonly keptSampleCount: number = 0;
 
   constructor(
     profile: { index: number; kind: OtlpProfileKind; labels: ScopeLabels; series: readonly SampleSeries[] },
@@ -47,7 +45,6 @@ export class PartActions {
       const received = labels.receivedLabels(kind.name, service);
       const action = evaluate({ index, labels: received, sampleType: kind.sampleType, sampleCount });
       this.#actions.set(service, action);
-      if (action === "keep") this.keptSampleCount += sampleCount;
     }
   }
 

@@ -35,6 +35,8 @@ export interface BuiltServices {
   readonly services: readonly ServiceColumns[];
   /** The number of values that were dropped because the sum for their stack trace was negative. */
   readonly negativeValues: number;
+  /** The number of samples that remain after equal ones are summed. */
+  readonly sampleCount: number;
 }
 
 /**
@@ -50,7 +52,8 @@ export function buildServices({
   header,
   rowRules,
 }: ServicesInput): BuiltServices {
-  if (groups.every(({ positions }) => positions.length === 0)) return { services: [], negativeValues: 0 };
+  if (groups.every(({ positions }) => positions.length === 0))
+    return { services: [], negativeValues: 0, sampleCount: 0 };
   const budget = new ExpansionBudget();
   for (const { labels } of groups) budget.addSeries(labels, header.sampleTypes.length);
   const { symbols, stacktrace } = buildStacks(profile, samples);
@@ -73,17 +76,18 @@ export function buildServices({
     for (const { labels, positions } of own) builder.add(header, { labels, ...summer.sum(positions) });
     if (builder.rowCount > 0) services.push({ serviceName, profile: builder.build(symbols) });
   }
-  const { negativeSums: negativeValues } = summer;
+  const { negativeSums: negativeValues, sampleCount } = summer;
   // A single service normally uses all of the symbols, so we are done. If there are several
   // services, or if dropping negative values may have left symbols unused, each service gets a copy
   // of just the symbols it needs.
-  if (services.length < 2 && negativeValues === 0) return { services, negativeValues };
+  if (services.length < 2 && negativeValues === 0) return { services, negativeValues, sampleCount };
   return {
     services: services.map(({ serviceName, profile: rows }) => ({
       serviceName,
       profile: withOwnSymbols(rows, profile.memory),
     })),
     negativeValues,
+    sampleCount,
   };
 }
 

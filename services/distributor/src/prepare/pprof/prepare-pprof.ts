@@ -41,8 +41,9 @@ import { readSampleLabels, weighLabelSets } from "./sample-labels.ts";
 import { renameSampleTypes, sampleTypeNames, storedTypes } from "./sample-types.ts";
 import { checkDistinctNames, checkLabels, limitWarnings, splitSamples } from "./split-samples.ts";
 import {
-  checkLimits,
   checkProfileTypes,
+  checkSampleCount,
+  checkSampleLabels,
   checkSampleTypes,
   checkTime,
   checkTotals,
@@ -177,7 +178,10 @@ function prepare(
   checkTotals(profile, types);
   const selected = selectSamples(profile, types);
   const seriesLabels = reduceSessionId(named, limits.maxSessionsPerSeries);
-  const sampleLabels = readSampleLabels(profile, selected.samples);
+  // Samples with different labels never merge, so we need not build the labels of too many.
+  const sampleLabels = readSampleLabels(profile, selected.samples, (setCount) =>
+    checkSampleCount(setCount, named, limits),
+  );
   askForMemory(
     Math.min(sampleLabels.sets.length * types.length * seriesBytesOf(seriesLabels), MAX_SERIES_BYTES),
   );
@@ -197,7 +201,7 @@ function prepare(
     }),
   });
   checkProfileTypes(split.groups, header);
-  const { services, negativeValues } = buildServices({
+  const { services, negativeValues, sampleCount } = buildServices({
     profile,
     types,
     samples: selected.samples,
@@ -206,6 +210,7 @@ function prepare(
     header,
     rowRules: { renameWallCpu: limits.renameWallCpu },
   });
+  checkSampleCount(sampleCount, named, limits);
   return {
     type: "prepared",
     services,
@@ -267,7 +272,7 @@ function checkAndNormalize(
   const covered = coveredTime(profile.pprof, context);
   checkNotEmpty(profile);
   const timeNanos = checkTime(covered.timeNanos, labels, { nowNanos, ...limits });
-  checkLimits(profile, labels, limits);
+  checkSampleLabels(profile, labels, limits);
   const truncatedStacks = truncateStacks(profile, limits.maxProfileStacktraceDepth);
   const normalized = normalizePprof(profile, {
     maxStringBytes: limits.maxProfileSymbolValueLengthBytes,

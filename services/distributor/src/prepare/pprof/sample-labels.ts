@@ -51,11 +51,17 @@ const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
  * are ignored.
  *
  * @param samples - the indexes of the selected samples.
+ * @param checkSetCount - may throw, before the sets are turned into objects.
  */
-export function readSampleLabels(profile: WorkingProfile, samples: Uint32Array): SampleLabels {
+export function readSampleLabels(
+  profile: WorkingProfile,
+  samples: Uint32Array,
+  checkSetCount: (count: number) => void,
+): SampleLabels {
   if (profile.pprof.labels.count === 0) return withoutLabels(profile.memory.uint32(samples.length));
   const reader = new SampleLabelReader(profile, samples.length);
   for (let position = 0; position < samples.length; position++) reader.read(samples[position]!, position);
+  checkSetCount(reader.setCount);
   return reader.finish();
 }
 
@@ -125,6 +131,10 @@ class SampleLabelReader {
     this.#profile = profile;
     this.#setOf = profile.memory.uint32(sampleCount);
     this.#meanings = profile.memory.uint8(profile.stringCount);
+  }
+
+  get setCount(): number {
+    return this.#setEnd.length;
   }
 
   /**

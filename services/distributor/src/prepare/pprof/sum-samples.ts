@@ -32,6 +32,7 @@ export interface SummableSamples {
 export class SampleSummer {
   readonly #samples: SummableSamples;
   #negativeSums = 0;
+  #sampleCount = 0;
   /**
    * Maps each stack trace to its 1-based output index in the current group, or to 0 if the stack
    * trace has none yet. This table is used only when the profile has no span or trace IDs.
@@ -48,6 +49,11 @@ export class SampleSummer {
     return this.#negativeSums;
   }
 
+  /** The number of summed samples, across all groups processed so far. */
+  get sampleCount(): number {
+    return this.#sampleCount;
+  }
+
   /**
    * Sums the samples of one label group.
    *
@@ -57,6 +63,7 @@ export class SampleSummer {
     const { spanId, traceId } = this.#samples;
     const hasSpans = spanId !== undefined || traceId !== undefined;
     const outputs = hasSpans ? this.#groupBySpan(positions) : this.#groupByStacktrace(positions);
+    this.#sampleCount += outputs.first.length;
     return {
       count: outputs.first.length,
       stacktrace: this.#stacktracesOf(outputs.first),

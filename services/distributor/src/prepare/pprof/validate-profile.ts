@@ -25,24 +25,34 @@ export const END_OF_1970_UNIX_NANOS = 365n * 86_400_000n * NANOS_PER_MS;
 const MAX_SAMPLE_TYPES = 1000;
 
 /**
- * Checks the limits on the number of samples and the number of labels per sample.
+ * Checks the limit on the number of samples. Some agents write a sample for every tick of their
+ * timer, so `count` is what remains after merging those with the same stack trace and labels.
  *
  * @param labels - the profile's sorted labels, used only in error messages.
- * @throws {ProfileRejectedError} if a limit is exceeded.
+ * @throws {ProfileRejectedError} if the limit is exceeded.
  */
-export function checkLimits(profile: WorkingProfile, labels: Labels, limits: PrepareLimits): void {
+export function checkSampleCount(count: number, labels: Labels, limits: PrepareLimits): void {
+  const { maxProfileStacktraceSamples } = limits;
+  if (maxProfileStacktraceSamples === 0 || count <= maxProfileStacktraceSamples) return;
+  throw new ProfileRejectedError({
+    reason: "samples_limit",
+    problem:
+      `the profile with labels '${formatLabels(labels)}' exceeds the samples count limit ` +
+      `(max_profile_stacktrace_samples, actual: ${count}, limit: ${maxProfileStacktraceSamples})`,
+    setting: "-validation.max-profile-stacktrace-samples",
+    remedy: "send smaller profiles or raise the limit",
+  });
+}
+
+/**
+ * Checks the limit on the number of labels per sample.
+ *
+ * @param labels - the profile's sorted labels, used only in error messages.
+ * @throws {ProfileRejectedError} if the limit is exceeded.
+ */
+export function checkSampleLabels(profile: WorkingProfile, labels: Labels, limits: PrepareLimits): void {
   const { samples } = profile.pprof;
-  const { maxProfileStacktraceSamples, maxProfileStacktraceSampleLabels } = limits;
-  if (maxProfileStacktraceSamples > 0 && samples.count > maxProfileStacktraceSamples) {
-    throw new ProfileRejectedError({
-      reason: "samples_limit",
-      problem:
-        `the profile with labels '${formatLabels(labels)}' exceeds the samples count limit ` +
-        `(max_profile_stacktrace_samples, actual: ${samples.count}, limit: ${maxProfileStacktraceSamples})`,
-      setting: "-validation.max-profile-stacktrace-samples",
-      remedy: "send smaller profiles or raise the limit",
-    });
-  }
+  const { maxProfileStacktraceSampleLabels } = limits;
   const labelCount = greatestLength(samples.labelEnd);
   if (maxProfileStacktraceSampleLabels > 0 && labelCount > maxProfileStacktraceSampleLabels) {
     throw new ProfileRejectedError({

@@ -30,10 +30,10 @@ const ingestion = {
   ingestionBurstSizeMb: setting.float({
     flag: "distributor.ingestion-burst-size-mb",
     yaml: "limits.ingestion_burst_size_mb",
-    default: 2,
+    default: 0,
     min: 0,
     category: "basic",
-    doc: "Amount of data that a tenant may send at once, in MiB. If -validation.max-profile-size-bytes is larger, that applies. A larger request is rejected, unless it is a recording such as JFR.",
+    doc: "Amount of data that a tenant may send at once, in MiB. The last request that is admitted may exceed it. 0: what its rate allows in 15 seconds, so that all agents can upload in the same instant.",
   }),
   ingestionBodyLimitMb: setting.int({
     flag: "distributor.ingestion-body-limit-mb",
@@ -215,7 +215,7 @@ const validation = {
     yaml: "limits.max_profile_stacktrace_samples",
     default: 16_000,
     min: 0,
-    doc: "Maximum number of samples in a profile. 0: no limit.",
+    doc: "Maximum number of samples in a profile, after merging those with the same stack trace and labels. 0: no limit.",
   }),
   maxProfileStacktraceSampleLabels: setting.int({
     flag: "validation.max-profile-stacktrace-sample-labels",

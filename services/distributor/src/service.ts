@@ -99,10 +99,13 @@ export class DistributorService implements AsyncDisposable {
           incoming,
           request.series.flatMap(({ samples }) => samples.map(({ rawProfile }) => rawProfile)),
         );
-        const deliver = (report: ArrivalReport): Promise<unknown> =>
-          push(request, tenant, this.#distributor, signal, report).catch(throwWithReason);
+        const mirror = requestHeader.has(MIRRORED_HEADER) ? undefined : this.#mirror;
+        const deliver = (report: ArrivalReport): Promise<unknown> => {
+          const pushed = push(request, tenant, this.#distributor, signal, report);
+          mirror?.follow(pushed, { tenant, report, copy: (outcomes) => pushCopy(request, outcomes) });
+          return pushed.catch(throwWithReason);
+        };
         await (incoming ? deliver(reportOf(incoming)) : this.arrivals.recordInternal(tenant, deliver));
-        if (!requestHeader.has(MIRRORED_HEADER)) this.#mirror?.send(tenant, pushCopy(request));
         const setHeader = (name: string, value: string): void => responseHeader.set(name, value);
         await this.#delay.wait({ tenant, startMs, signal, setHeader });
         return {};

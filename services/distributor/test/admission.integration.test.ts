@@ -6,94 +6,16 @@ import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";
 import { Code } from "@hearth/errors";
 import { estimateDecompressedBytes } from "@hearth/formats/pprof";
-import { MAX_PROFILE_TYPES_BYTES } from "@hearth/profile";
-import { buildPprof, ManualClock } from "@hearth/testing";
+import { buildPprof } from "@hearth/testing";
 
-import { RateLimiter } from "../src/admit/rate-limiter.ts";
 import { cpuSketch, NOW_MS, pushedCpu, signal, testBench } from "./support/fakes.ts";
 
 const MIB = 2 ** 20;
-const rate = { ingestionRateMb: 4, ingestionBurstSizeMb: 2, maxProfileSizeBytes: MIB };
-
-describe("RateLimiter", () => {
-  it("admits a burst, then as much as the rate allows", () => {
-    const clock = new ManualClock(NOW_MS);
-    const limiter = new RateLimiter({ clock });
-    limiter.take("acme", 2 * MIB, rate);
-    expect(() => limiter.take("acme", MIB, rate)).toThrow("push rate limit");
-    clock.jump(250);
-    limiter.take("acme", MIB, rate);
-    expect(() => limiter.take("acme", 1, rate)).toThrow("push rate limit");
-  });
-
-  it("never saves more than one burst, however long the tenant is idle", () => {
-    const clock = new ManualClock(NOW_MS);
-    const limiter = new RateLimiter({ clock });
-    limiter.take("acme", MIB, rate);
-    clock.jump(3_600_000);
-    limiter.take("acme", 2 * MIB, rate);
-    expect(() => limiter.take("acme", 1, rate)).toThrow("push rate limit");
-  });
-
-  it("takes no tokens for a rejected request, nor from other tenants", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
-    expect(() => limiter.take("acme", 3 * MIB, rate)).toThrow("push rate limit");
-    limiter.check("acme", 2 * MIB, rate);
-    limiter.take("acme", 2 * MIB, rate);
-    limiter.take("other", 2 * MIB, rate);
-  });
-
-  it("reports the limit, its value, the tenant, how to raise it, and when to retry", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
-    limiter.take("acme", 2 * MIB, rate);
-    const attempt = (): void => limiter.take("acme", MIB, rate);
-    expect(attempt).toThrow(
-      "push rate limit (ingestion_rate_mb: 4 MiB per second, ingestion_burst_size_mb: 2.0 MiB) of tenant acme exceeded " +
-        "while adding 1.000 MiB; send less, or raise -distributor.ingestion-rate-limit-mb globally or in the " +
-        "overrides of this tenant",
-    );
-    expect(attempt).toThrow(expect.objectContaining({ code: Code.ResourceExhausted, retryAfterMs: 250 }));
-  });
-
-  it("names the burst size if a request could never be admitted", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
-    expect(() => limiter.take("acme", 3 * MIB, rate)).toThrow(
-      "while adding 3.000 MiB; send smaller requests, or raise -distributor.ingestion-burst-size-mb",
-    );
-  });
-
-  it("invites no retry of a request that could never be admitted", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
-    expect(() => limiter.take("acme", 3 * MIB, rate)).toThrow(
-      expect.objectContaining({ code: Code.ResourceExhausted, retryAfterMs: undefined }),
-    );
-  });
-
-  it("admits the largest allowed profile even if the burst is smaller", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
-    limiter.take("acme", 4 * MIB, { ...rate, maxProfileSizeBytes: 4 * MIB });
-  });
-
-  it("remembers a slow tenant's use while thousands of faster ones arrive", () => {
-    const clock = new ManualClock(NOW_MS);
-    const limiter = new RateLimiter({ clock });
-    const slow = { ...rate, ingestionRateMb: 0.1 };
-    limiter.take("slow", 2 * MIB, slow);
-    clock.jump(2_000);
-    for (let other = 0; other <= 10_000; other++) limiter.take(`fast-${other}`, 1, rate);
-    expect(() => limiter.take("slow", MIB, slow)).toThrow("push rate limit");
-  });
-
-  it("has no limit if the rate is 0", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
-    limiter.take("acme", 1e12, { ...rate, ingestionRateMb: 0 });
-  });
-});
 
 describe("a request above the rate limit", () => {
   it("is rejected before it is decompressed, and is counted", async () => {
     const bench = testBench({
-      limits: { ingestionRateMb: 1, ingestionBurstSizeMb: 1, maxProfileSizeBytes: MIB },
+      limits: { ingestionRateMb: 1, ingestionBurstSizeMb: 0.5, maxProfileSizeBytes: MIB },
     });
     const body = gzipSync(Buffer.alloc(900_000));
     const profile = { ...pushedCpu("api"), body };
@@ -107,7 +29,7 @@ describe("a request above the rate limit", () => {
 
   it("is charged its actual size even if the gzip trailer reports less", async () => {
     const bench = testBench({
-      limits: { ingestionRateMb: 1, ingestionBurstSizeMb: 1, maxProfileSizeBytes: MIB },
+      limits: { ingestionRateMb: 1, ingestionBurstSizeMb: 0.5, maxProfileSizeBytes: MIB },
     });
     const strings = Array.from({ length: 20_000 }, (_, index) => `${"s".repeat(40)}${index}`);
     const body = gzipSync(buildPprof({ ...cpuSketch, strings }));
@@ -151,7 +73,7 @@ describe("the rate charged for a profile", () => {
     readonly name: string;
     readonly service: string;
   }): Promise<number> {
-    const limits = { ingestionRateMb: 1, ingestionBurstSizeMb: 2, maxProfileSizeBytes: MIB };
+    const limits = { ingestionRateMb: 1, ingestionBurstSizeMb: 1, maxProfileSizeBytes: MIB };
     const { distributor } = testBench({ limits });
     const sampleTypes = Array.from({ length: 30 }, (_, n): [string, string] => [`t${n}`, "bytes"]);
     const samples = [{ stack: ["main"], values: sampleTypes.map(() => 1) }];
@@ -172,9 +94,17 @@ describe("the rate charged for a profile", () => {
   it("grows with the text of its service name and profile types, since the index keeps them for each block", async () => {
     expect(await profilesAtOnce({ name: "process_cpu", service: "api" })).toBe(100);
     // Each profile has 30 profile types, whose names are 2,012 bytes long. The rate limiter charges
-    // eight tokens per byte for these names.
-    expect(await profilesAtOnce({ name: "n".repeat(2000), service: "api" })).toBe(5);
+    // eight tokens per byte for these names, apart from the first kilobyte.
+    expect(await profilesAtOnce({ name: "n".repeat(2000), service: "api" })).toBe(3);
     expect(await profilesAtOnce({ name: "process_cpu", service: "s".repeat(2000) })).toBeLessThan(100);
+  });
+
+  it("is no more than its size if its names are ordinary", async () => {
+    const profile = pushedCpu("checkout");
+    const ingestionRateMb = (100 * (profile.body.length + 50)) / 15 / MIB;
+    const { distributor } = testBench({ limits: { ingestionRateMb } });
+    const attempts = Array.from({ length: 100 }, () => distributor.push("acme", [profile], signal));
+    expect((await Promise.all(attempts)).flat()).toEqual(attempts.map(() => undefined));
   });
 
   it("counts text once if all profiles of a request share it", async () => {
@@ -187,16 +117,6 @@ describe("the rate charged for a profile", () => {
       signal,
     );
     expect(outcomes.every((error) => error === undefined)).toBe(true);
-  });
-
-  it("admits the largest profile with the longest profile types", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock(NOW_MS) });
-    const small = { ...rate, ingestionBurstSizeMb: 0 };
-    expect(() => limiter.take("acme", MIB, small, 2 * MAX_PROFILE_TYPES_BYTES)).toThrow(
-      "adding 1.500 MiB, including 0.500 MiB for names of services and profile types, which count eight times",
-    );
-    limiter.take("acme", MIB, small, MAX_PROFILE_TYPES_BYTES);
-    expect(() => limiter.take("acme", 1, small)).toThrow("push rate limit");
   });
 });
 

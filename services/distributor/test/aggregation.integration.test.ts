@@ -169,11 +169,10 @@ describe("an aggregated profile that is pushed again", () => {
     const first = push(bench, withId(1), client.signal);
     await turns();
     client.abort(new CanceledError("client disconnected"));
-    await expect(first.done).rejects.toThrow("client disconnected");
     const waiting = [withId(1), withId(0)].map((profile) => push(bench, profile).done);
     await turns();
     bench.clock.jump(PERIOD_MS);
-    await Promise.all(waiting);
+    await Promise.all([first.done, ...waiting]);
     expect(await push(bench, withId(1)).done).toEqual([undefined]);
     expect(totals(bench)).toEqual([1n, 10n]);
   });
@@ -260,9 +259,8 @@ describe("aggregation", () => {
     const waiting = [push(bench, nth(1), client.signal).done, push(bench, nth(2)).done];
     await turns();
     client.abort(new CanceledError("client disconnected"));
-    await expect(waiting[0]).rejects.toThrow("client disconnected");
     bench.clock.jump(PERIOD_MS);
-    expect(await waiting[1]).toEqual([undefined]);
+    expect(await Promise.all(waiting)).toEqual([[undefined], [undefined]]);
     expect(totals(bench)).toEqual([1n, 110n]);
   });
 

@@ -172,11 +172,6 @@ describe.each([
       { body: Buffer.concat(Array(100).fill(valid.body)), limits: { ingestionBodyLimitMb: 0.001 } },
       { reason: "body_size_limit_exceeded", setting: "-distributor.ingestion-body-limit-mb" },
     ],
-    [
-      "the burst size",
-      { limits: { ingestionRateMb: 1e-6, ingestionBurstSizeMb: 1e-6, maxProfileSizeBytes: 0 } },
-      { reason: "rate_limited", setting: "-distributor.ingestion-burst-size-mb" },
-    ],
     ["a bad content type", { type: "nonsense" }, { reason: "unsupported_media_type" }],
     [
       "a bad body",
@@ -203,13 +198,13 @@ describe.each([
     ]);
   });
 
-  it("do not claim success if the sender gave up", async () => {
+  it("tell why storing failed after the sender gave up", async () => {
     const arrivals = await arrivalsOf(valid, async (client, recorded) => {
       client.abort();
       await recorded;
       throw new UnavailableError("too late");
     });
-    expect(arrivals).toMatchObject([{ reason: "canceled", serviceName: "api" }]);
+    expect(arrivals).toMatchObject([{ reason: "unavailable", serviceName: "api" }]);
   });
 });
 

@@ -273,14 +273,6 @@ describe("/ingest responds", () => {
       code: "resource_exhausted",
       message: "limit_bytes=104",
     },
-    {
-      name: "a push above the tenant's rate",
-      setup: { limits: { ingestionRateMb: 0.00001, ingestionBurstSizeMb: 0, maxProfileSizeBytes: 10 } },
-      sent: {},
-      status: 429,
-      code: "resource_exhausted",
-      message: "of tenant acme exceeded",
-    },
   ])("to $name with $status", async ({ setup, sent, status, code, message }) => {
     const bench = testBench(setup);
     const response = await upload(bench, sent);

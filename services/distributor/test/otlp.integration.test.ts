@@ -309,15 +309,11 @@ describe("OTLP over HTTP", () => {
     expect(statusOf(response.rawPayload).code).toBe(Code.Unavailable);
   });
 
-  it.each([
-    { name: "with Retry-After above the rate", burstBytes: 2_000, mayRetry: true },
-    { name: "without Retry-After above the burst", burstBytes: 10, mayRetry: false },
-  ])("returns 429 $name", async ({ burstBytes, mayRetry }) => {
-    const limits = { ingestionRateMb: 0.00001, ingestionBurstSizeMb: 0, maxProfileSizeBytes: burstBytes };
-    const bench = testBench({ limits });
-    let response = await post(bench, binary(sent));
-    for (let i = 0; i < 100 && response.statusCode === 200; i++) response = await post(bench, binary(sent));
-    expect([response.statusCode, "retry-after" in response.headers]).toEqual([429, mayRetry]);
+  it("accepts an export above the burst, and tells the next one when to retry", async () => {
+    const bench = testBench({ limits: { ingestionRateMb: 0.000001 } });
+    expect((await post(bench, binary(sent))).statusCode).toBe(200);
+    const { statusCode, headers } = await post(bench, binary(sent));
+    expect([statusCode, "retry-after" in headers]).toEqual([429, true]);
   });
 
   it("rejects bodies that are too large", async () => {

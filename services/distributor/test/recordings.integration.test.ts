@@ -208,7 +208,7 @@ describe("a recording", () => {
   });
 
   describe("that exceeds the burst size", () => {
-    const limits = { ingestionRateMb: 0.01, ingestionBurstSizeMb: 0.01, maxProfileSizeBytes: 1000 };
+    const limits = { ingestionRateMb: 0.01, ingestionBurstSizeMb: 0.01 };
     const large = { body: FOLDED.repeat(9000) };
 
     it.each<{ name: string } & Upload>([
@@ -232,7 +232,7 @@ describe("a recording", () => {
       const bench = testBench({ limits });
       await send(bench, large);
       for (let second = 0; second < 10; second++) {
-        expect(await send(bench, { body: `main;${"f".repeat(700)} 1` })).toMatchObject({ statusCode: 200 });
+        expect(await send(bench, { body: `main;${"f".repeat(5000)} 1` })).toMatchObject({ statusCode: 200 });
         bench.clock.jump(1000);
       }
       expect(await send(bench, large)).toMatchObject({ statusCode: 429 });

@@ -21,7 +21,7 @@ import { TENANT_HEADER } from "@hearth/tenancy";
 
 import { distributorSettings } from "../src/index.ts";
 import { NOW_NANOS, pushedCpu, pushedNameless, type FakeWriter } from "./support/fakes.ts";
-import { ingest, PROTOCOLS, push, pushOf, type Protocol, type Sketch } from "./support/protocols.ts";
+import { PROTOCOLS, push, pushOf, type Protocol, type Sketch } from "./support/protocols.ts";
 import { quota } from "./support/rules.ts";
 import { READ_MAX_BYTES, testServer, type Sent } from "./support/server.ts";
 import { form } from "./support/upload.ts";
@@ -34,6 +34,8 @@ interface Case {
   /** The endpoints or protocols at which the case exists, by default all. */
   readonly only?: readonly string[];
   readonly limits?: Partial<TenantLimits>;
+  /** Whether a valid request is sent first. */
+  readonly isSecond?: boolean;
   readonly sketch?: Sketch;
   readonly change?: Partial<Sent>;
   readonly writer?: (writer: FakeWriter) => void;
@@ -275,11 +277,12 @@ const CASES: readonly Case[] = [
     change: { path: "/ingest?name=api&from=now-1d", body: Buffer.from("main;work 1\n") },
   },
   {
-    name: "a request above the burst size",
+    name: "a request above the rate",
     reason: "rate_limited",
-    setting: "-distributor.ingestion-burst-size-mb",
-    remedy: /^send smaller requests/,
-    limits: { ingestionRateMb: 1e-6, ingestionBurstSizeMb: 1e-6, maxProfileSizeBytes: 0 },
+    setting: "-distributor.ingestion-rate-limit-mb",
+    remedy: /^send less/,
+    limits: { ingestionRateMb: 1e-9 },
+    isSecond: true,
   },
   {
     name: "the tenant's quota",
@@ -374,6 +377,7 @@ describe("a rejection", () => {
   it.each(provoked)("says $reason for $name, by $protocol.name", async (each) => {
     const { protocol, reason, setting = "", remedy } = each;
     const tenant = server.newTenant(each.limits);
+    if (each.isSecond) await tenant.send(protocol.encode({}));
     each.writer?.(tenant.writer);
     const error = protocol.errorOf(
       await tenant.send({ ...protocol.encode(each.sketch ?? {}), ...each.change }),
@@ -410,17 +414,6 @@ describe("a rejection", () => {
       200,
       { partialSuccess: { errorMessage: expect.stringMatching(/^1 of 1 .* since .* scrape the program$/u) } },
     ]);
-  });
-
-  it("names the rate if the request would fit into the burst", async () => {
-    const tenant = server.newTenant({
-      ingestionRateMb: 1e-9,
-      ingestionBurstSizeMb: 4e-4,
-      maxProfileSizeBytes: 0,
-    });
-    expect(ingest.errorOf(await tenant.send(ingest.encode({})))).toBeUndefined();
-    const error = ingest.errorOf(await tenant.send(ingest.encode({ service: "db" })));
-    expect(error?.info?.metadata["setting"]).toBe("-distributor.ingestion-rate-limit-mb");
   });
 
   it("keeps a long message within the trailers that gRPC clients accept", async () => {

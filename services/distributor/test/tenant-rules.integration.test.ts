@@ -203,14 +203,28 @@ const ROWS: readonly Row[] = [
   {
     rule: "the burst size",
     limits: { ingestionBurstSizeMb: 1e-6 },
-    given: { maxProfileSizeBytes: 0 },
-    want: rejected("rate_limited"),
+    profiles: [{}, {}],
+    want: { ...rejected("rate_limited"), ...STORED },
   },
   {
     rule: "a rate of 0 turns the limit off",
     limits: { ingestionRateMb: 0 },
-    given: { ingestionBurstSizeMb: 1e-6, maxProfileSizeBytes: 0 },
-    want: STORED,
+    given: { ingestionBurstSizeMb: 1e-6 },
+    profiles: [{}, {}],
+    want: { stored: [sample(), sample()] },
+  },
+  {
+    rule: "equal samples count once towards their limit",
+    limits: { maxProfileStacktraceSamples: 2 },
+    given: { maxProfileStacktraceSamples: 1 },
+    profiles: [{ samples: ["a", "b", "a", "b", "a"].map((stack) => ({ stack, value: 1 })) }],
+    want: { stored: [sample("", "a=3"), sample("", "b=2")] },
+  },
+  {
+    rule: "samples with different labels are not equal",
+    limits: { maxProfileStacktraceSamples: 1 },
+    profiles: [{ samples: ["1", "2"].map((thread) => ({ stack: "a", value: 1, labels: { thread } })) }],
+    want: rejected("samples_limit"),
   },
   {
     rule: "the size of a body",

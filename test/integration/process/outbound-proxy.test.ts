@@ -190,7 +190,8 @@ describe("behind a proxy", () => {
         const metrics = { mirroredRequests: { inc() {} } } as unknown as MirrorDeps["metrics"];
         const settings = { mirrorUrl: FAR, mirrorTimeoutMs: 60_000, mirrorMaxInFlightBytes: Infinity };
         await using mirror = new Mirror(settings, { clock, metrics, logger: noopLogger });
-        mirror.send("acme", bodyCopy("/ingest", {}, Uint8Array.of(1)));
+        const copy = bodyCopy("/ingest", {}, Uint8Array.of(1));
+        mirror.follow(Promise.resolve(), { tenant: "acme", report: {}, copy: () => copy });
       },
     }),
   )("the %s client asks the proxy", async (_, call) => {

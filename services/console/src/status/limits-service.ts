@@ -11,7 +11,11 @@ const size: Format = (bytes) => (bytes < 2 ** 20 ? `${bytes} bytes` : mebibytes(
 /** The limits that tenants may see. Others, such as relabeling rules, are for operators only. */
 const VISIBLE_LIMITS = [
   ["ingestionRateMb", "Ingestion rate", orUnlimited((value) => `${mebibytes(value)}/s`)],
-  ["ingestionBurstSizeMb", "Ingestion burst", mebibytes],
+  [
+    "ingestionBurstSizeMb",
+    "Ingestion burst",
+    (value) => (value === 0 ? "15 s of the rate" : mebibytes(value)),
+  ],
   ["maxProfileSizeBytes", "Profile size", orUnlimited(size)],
   ["maxProfileStacktraceSamples", "Samples per profile", orUnlimited(String)],
   ["maxLabelNamesPerSeries", "Labels per series", String],

@@ -24,7 +24,7 @@ const CHECKS: (Setup & { rejection: string })[] = [
   { rejection: "reached", limits: { ingestionLimit: REACHED_QUOTA } },
   {
     rejection: "push rate limit",
-    limits: { ingestionBurstSizeMb: FITS_ONE_PROFILE_MB, maxProfileSizeBytes: 0 },
+    limits: { ingestionBurstSizeMb: FITS_ONE_PROFILE_MB / 2 },
   },
   {
     rejection: "no thread",

@@ -1,11 +1,11 @@
 import { RejectedError, ThrottledError } from "@hearth/errors";
-import { estimateDecompressedBytes, MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
+import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
 import type { TenantLimits } from "@hearth/limits";
 import type { Clock } from "@hearth/runtime";
 import { invalidRequest } from "../errors.ts";
 import type { IngestionQuota } from "./ingestion-quota.ts";
 import type { ProfileCounters } from "./profile-counters.ts";
-import { burstBytes, RateLimiter } from "./rate-limiter.ts";
+import { isLarge, RateLimiter } from "./rate-limiter.ts";
 
 const MIB = 2 ** 20;
 /**
@@ -14,6 +14,13 @@ const MIB = 2 ** 20;
  * excess counts against the tenant's rate limit.
  */
 const FREE_GROWTH = 10;
+/**
+ * The extra cost of each byte in the names of services and profile types, beyond the free bytes.
+ * The metastore keeps several copies of these names: in its log, in memory and in snapshots.
+ */
+const INDEX_COST = 8;
+/** This is enough for the names of any real service and all of its types. */
+const FREE_INDEXED_BYTES_PER_SERVICE = 1024;
 
 /** A request that delivers profiles, and the limits that apply to it. */
 export interface Push {
@@ -35,18 +42,9 @@ export interface PushSize {
    * the metastore keeps the names in memory.
    */
   readonly indexedBytes: number;
+  readonly serviceCount: number;
   /** The size as encoded for segment writers, where labels and symbols may repeat many times. */
   readonly preparedBytes: number;
-}
-
-/**
- * Estimates how many bytes a pprof profile will count against the rate limit. A profile above the
- * size limit is rejected without being charged. Counting it here would replace that error with a
- * rate limit error, which tells the client to retry.
- */
-export function estimateChargedBytes(body: Uint8Array, { maxProfileSizeBytes }: TenantLimits): number {
-  const sizeBytes = estimateDecompressedBytes(body);
-  return maxProfileSizeBytes > 0 && sizeBytes > maxProfileSizeBytes ? 0 : sizeBytes;
 }
 
 /** @throws {RejectedError} if a push has no profiles, or more than `limit`. */
@@ -65,24 +63,15 @@ export function checkProfileCount(count: number, limit: number): void {
  * Admits or rejects a push based on its size and on the tenant's quota and rate limit. The true
  * size is not known until the body has been decompressed, so each push is checked twice: once with
  * an estimated size before any work is done, and again with the actual size.
- *
- * A recording (an uploaded file such as JFR) that exceeds the burst size is admitted on credit. Its
- * debt must not stop the regular pushes of profiling agents, so each tenant has two token buckets
- * with the same rate. The debt is paid off from what the other pushes leave unused, which keeps the
- * sum of all pushes within the rate.
  */
 export class Admission {
   readonly #quota: IngestionQuota;
-  /** This limiter counts and admits everything except large recordings. */
   readonly #rates: RateLimiter;
-  /** This limiter counts all pushes, but only large recordings wait for it. */
-  readonly #totalRates: RateLimiter;
   readonly #counters: ProfileCounters;
 
   constructor(deps: { clock: Clock; counters: ProfileCounters; quota: IngestionQuota }) {
     this.#quota = deps.quota;
     this.#rates = new RateLimiter(deps);
-    this.#totalRates = new RateLimiter(deps);
     this.#counters = deps.counters;
   }
 
@@ -104,50 +93,35 @@ export class Admission {
   }
 
   /**
-   * Like {@link checkEstimate}, for a recording. Its size says little about its cost, so we only
-   * check that the token bucket which will admit it is not overdrawn.
-   */
-  checkRecording(push: Push, body: Uint8Array): void {
-    const { tenant, limits } = push;
-    this.checkEstimate(push, { receivedBytes: body.length, estimatedBytes: 0 });
-    const sizeBytes = estimateDecompressedBytes(body);
-    if (sizeBytes > burstBytes(limits))
-      this.#countRejection(push, sizeBytes, () => this.#totalRates.check(tenant, 0, limits));
-  }
-
-  /**
    * Charges a prepared push against the tenant's rate limit. Also checks the combined size of the
    * push's profiles against the request size limit.
    *
    * @throws the same errors as {@link checkEstimate}.
    */
   charge(push: Push, size: PushSize): void {
-    const { sizeBytes, indexedBytes } = size;
-    this.#checkSize(push, sizeBytes);
-    const { tenant, limits } = push;
-    this.#countRejection(push, sizeBytes, () => this.#rates.take(tenant, sizeBytes, limits, indexedBytes));
-    const excessBytes = excessBytesOf(size);
-    if (excessBytes > 0) this.#rates.overdraw(tenant, excessBytes, limits);
-    this.#totalRates.overdraw(tenant, sizeBytes + excessBytes, limits, indexedBytes);
+    this.#checkSize(push, size.sizeBytes);
+    this.#take(push, size, size.sizeBytes);
   }
 
   /**
-   * Charges a prepared recording against the tenant's rate limit. Normally, a recording costs as
-   * much as the profiles extracted from it. A recording that exceeds the burst size could never be
-   * admitted under that rule. We admit such a recording unless the tenant's total is already
-   * overdrawn, and then charge its full size.
+   * Charges a prepared recording (an uploaded file such as JFR) against the tenant's rate limit. An
+   * agent's recording has many events that are never stored, so a small one costs no more than the
+   * profiles extracted from it.
    *
-   * @param recordingBytes - the decompressed size of the recording.
-   * @throws the same errors as {@link checkEstimate}.
+   * @param sizeBytes - the decompressed size of the recording.
+   * @throws {ThrottledError} if the tenant is over its rate limit.
    */
-  chargeRecording(push: Push, recordingBytes: number, profiles: PushSize): void {
-    const { tenant, limits } = push;
-    const sizeBytes = Math.max(recordingBytes, profiles.sizeBytes + excessBytesOf(profiles));
-    if (sizeBytes <= burstBytes(limits)) return this.charge(push, profiles);
+  chargeRecording(push: Push, sizeBytes: number, profiles: PushSize): void {
+    const dataBytes = isLarge(sizeBytes, push.limits) ? sizeBytes : Math.min(sizeBytes, profiles.sizeBytes);
+    this.#take(push, { ...profiles, sizeBytes }, dataBytes);
+  }
+
+  #take(push: Push, size: PushSize, dataBytes: number): void {
+    const { sizeBytes } = size;
+    const costBytes = dataBytes + surchargeOf(size);
     this.#countRejection(push, sizeBytes, () =>
-      this.#totalRates.take(tenant, 0, limits, profiles.indexedBytes),
+      this.#rates.take(push.tenant, sizeBytes, push.limits, costBytes),
     );
-    this.#totalRates.overdraw(tenant, Math.max(sizeBytes, profiles.preparedBytes), limits);
   }
 
   #checkSize({ tenant, limits, profileCount }: Push, sizeBytes: number): void {
@@ -173,9 +147,11 @@ export class Admission {
   }
 }
 
-/** Returns by how much a push has grown beyond what is free. See `FREE_GROWTH`. */
-function excessBytesOf({ sizeBytes, preparedBytes }: PushSize): number {
-  return Math.max(0, preparedBytes - FREE_GROWTH * sizeBytes - MIB);
+/** Returns what a push costs besides its size. It is 0 unless the push is very unusual. */
+function surchargeOf({ sizeBytes, preparedBytes, indexedBytes, serviceCount }: PushSize): number {
+  const growthBytes = preparedBytes - FREE_GROWTH * sizeBytes - MIB;
+  const nameBytes = indexedBytes - FREE_INDEXED_BYTES_PER_SERVICE * serviceCount;
+  return Math.max(0, growthBytes) + INDEX_COST * Math.max(0, nameBytes);
 }
 
 /** A size limit for a request body as received, and the setting that it comes from. */

@@ -60,12 +60,17 @@ export class ArrivalRecorder {
       reports.delete(request);
       const [tenant, ...others] = callerOf(request).tenants;
       if (tenant === undefined || others.length > 0) return this.#count("", "no_tenant", 1);
-      const isIncomplete = origin.endpoint === "ingest" && !(known.profiles && known.format);
-      const report = isIncomplete ? { ...statedInUrl(request.url ?? ""), ...known } : known;
-      this.#record(copyOf(tenant), groupProfiles(report, failure), {
-        ...origin,
-        format: report.format ?? origin.format,
-      });
+      const record = (): void => {
+        const isIncomplete = origin.endpoint === "ingest" && !(known.profiles && known.format);
+        const report = isIncomplete ? { ...statedInUrl(request.url ?? ""), ...known } : known;
+        this.#record(copyOf(tenant), groupProfiles(report, failure), {
+          ...origin,
+          format: report.format ?? origin.format,
+        });
+      };
+      // The profiles of a client that has left may still be stored.
+      if (known.pending) void known.pending.then(record, record);
+      else record();
     };
   };
 

@@ -43,6 +43,15 @@ export interface ArrivalReport {
   outcomes?: readonly (Error | undefined)[];
   /** Warnings that apply to all profiles. */
   warnings?: readonly string[];
+  /** Set while the profiles are being processed, which can go on after their client has left. */
+  pending?: Promise<unknown> | undefined;
+  /** Shared with the retries of the request. */
+  history?: PushHistory;
+}
+
+/** What has been done for a request or for any of its retries. */
+export interface PushHistory {
+  isMirrored: boolean;
 }
 
 /*

@@ -1,5 +1,5 @@
 import type { ThrottledError } from "@hearth/errors";
-import { untilAborted, type Clock } from "@hearth/runtime";
+import type { Clock } from "@hearth/runtime";
 import type { Push } from "../admit/admission.ts";
 import { type FetchIndexUsage, IndexQuota } from "../admit/index-quota.ts";
 import type { UsageGroupLimiter } from "../admit/usage-group-limiter.ts";
@@ -175,12 +175,8 @@ function firstError(a: PendingOutcome, b: PendingOutcome): PendingOutcome {
 }
 
 /** Waits for batches that are buffered for aggregation. The push timeout does not apply to them. */
-export function settled(
-  outcomes: readonly PendingOutcome[],
-  signal: AbortSignal,
-): PushOutcomes | Promise<PushOutcomes> {
-  if (outcomes.every(isKnown)) return outcomes;
-  return untilAborted(Promise.all(outcomes.map(async (outcome) => outcome)), signal);
+export function settled(outcomes: readonly PendingOutcome[]): PushOutcomes | Promise<PushOutcomes> {
+  return outcomes.every(isKnown) ? outcomes : Promise.all(outcomes.map(async (outcome) => outcome));
 }
 
 function isKnown(outcome: PendingOutcome): outcome is StoreOutcome {

@@ -12,7 +12,6 @@ import {
   Admission,
   bodyLimitOf,
   checkProfileCount,
-  estimateChargedBytes,
   pprofFormLimitOf,
   type BodyLimit,
   type Push,
@@ -28,7 +27,14 @@ import type { PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import { seriesLabels, type PushedRecording } from "../prepare/recording/pushed-recording.ts";
 import type { Preparer } from "../prepare/worker/preparer.ts";
 import { Delivery, settled, type Checked, type DeliveryDeps, type PendingOutcome } from "./delivery.ts";
-import { copyEnds, RetryDetector, type AssignProfileIds, type TrackedPush } from "./retry-detector.ts";
+import {
+  copyEnds,
+  RetryDetector,
+  type AssignProfileIds,
+  type PushContent,
+  type PushWork,
+  type TrackedPush,
+} from "./retry-detector.ts";
 import { Preparation, type ProfilesPush } from "./preparation.ts";
 import {
   defectWarnings,
@@ -68,7 +74,13 @@ const MIB = 2 ** 20;
 /** The time that is added to the push timeout for each MiB of a decompressed recording. */
 const PARSING_MS_PER_MIB = 250;
 
-/** Admits pushed profiles, prepares them in worker threads and sends them to segment writers. */
+/**
+ * Admits pushed profiles, prepares them in worker threads and sends them to segment writers.
+ *
+ * A client that leaves cancels its push only until the push has been charged to the tenant's rate.
+ * From then on, the push runs to its end, since a segment writer may store it anyway, and the
+ * mirror and the arrivals need to know the outcome.
+ */
 export class Distributor {
   readonly #deps: DistributorDeps;
   readonly #timeoutMs: number;
@@ -131,11 +143,29 @@ export class Distributor {
   ): Promise<PushOutcomes> {
     checkProfileCount(profiles.length, this.#maxProfiles);
     report.profiles = profiles;
-    report.outcomes = await this.#retryDetector.track({ tenant, profiles }, signal, {
+    return this.#track({ tenant, profiles }, signal, report, {
       store: (tracked) => this.#store(tenant, profiles, tracked, report, signal),
       isStored: (outcomes) => outcomes.every((error) => error === undefined),
     });
-    return report.outcomes;
+  }
+
+  async #track<T>(
+    content: PushContent,
+    signal: AbortSignal,
+    report: ArrivalReport,
+    work: PushWork<T>,
+  ): Promise<T> {
+    const store = (tracked: TrackedPush): Promise<T> => {
+      report.history = tracked.history;
+      return work.store(tracked);
+    };
+    const pending = this.#retryDetector.track(content, signal, { ...work, store });
+    report.pending = pending;
+    try {
+      return await pending;
+    } finally {
+      report.pending = undefined;
+    }
   }
 
   async #store(
@@ -148,7 +178,7 @@ export class Distributor {
     const push = this.#startPush(tenant, profiles.length, receivedNanos);
     this.#admission.checkEstimate(push, {
       receivedBytes: sum(profiles, ({ body }) => body.length),
-      estimatedBytes: sum(profiles, ({ body }) => estimateChargedBytes(body, push.limits)),
+      estimatedBytes: sum(profiles, ({ body }) => estimateDecompressedBytes(body)),
     });
     const completion = Promise.withResolvers<PendingOutcome[]>();
     const workBytes = sum(profiles, workBytesOf);
@@ -156,12 +186,13 @@ export class Distributor {
     // With `async_ingest`, the client does not wait for a flush, so a group would delay it.
     if (push.limits.asyncIngest) void this.#storeGroup([waiting]);
     else this.#groups.add(waiting);
-    return settled(await completion.promise, signal);
+    report.outcomes = await settled(await completion.promise);
+    return report.outcomes;
   }
 
   /** Stores the pushes of one tenant together, and responds to each of them. It never rejects. */
   async #storeGroup(group: readonly WaitingPush[]): Promise<void> {
-    using clients = untilAllLeave(group);
+    using clients = untilAllLeave(group, ({ completion, signal }) => completion.reject(signal.reason));
     try {
       await this.#withTimeLimit(clients.signal, async (limited) => {
         limited.throwIfAborted();
@@ -172,6 +203,7 @@ export class Distributor {
         const prepared = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
         await this.#delivery.lookUp(group[0]!, prepared);
         const admitted = present.flatMap((push, index) => this.#admit(push, results[index]!));
+        clients.stopWatching();
         const outcomes = await this.#delivery.send(group[0]!, admitted, limited);
         for (const [index, { completion }] of admitted.entries()) completion.resolve(outcomes[index]!);
       });
@@ -222,7 +254,7 @@ export class Distributor {
       profiles: [{ labels: seriesLabels(description), body: copyEnds(body), ingest: { spyName, fromNanos } }],
       isRecording: true,
     };
-    return this.#retryDetector.track(content, signal, {
+    return this.#track(content, signal, report, {
       store: (tracked) => this.#storeRecording(tenant, pushed, tracked, report, signal),
       isStored: ({ outcomes }) => outcomes.every((error) => error === undefined),
     });
@@ -236,8 +268,9 @@ export class Distributor {
     signal: AbortSignal,
   ): Promise<RecordingOutcome> {
     const push = this.#startPush(tenant, 1, receivedNanos);
-    this.#admission.checkRecording(push, pushed.body);
-    const parsingMs = Math.floor(estimateDecompressedBytes(pushed.body) / MIB) * PARSING_MS_PER_MIB;
+    const estimatedBytes = estimateDecompressedBytes(pushed.body);
+    this.#admission.checkEstimate(push, { receivedBytes: pushed.body.length, estimatedBytes });
+    const parsingMs = Math.floor(estimatedBytes / MIB) * PARSING_MS_PER_MIB;
     const {
       prepared,
       sizeBytes,
@@ -255,12 +288,12 @@ export class Distributor {
     for (const chunk of splitIntoChunks(prepared)) {
       await this.#delivery.lookUp(push, chunk);
       const checked = [this.#delivery.check(push, chunk, assignProfileIds)];
-      const sent = await this.#withTimeLimit(signal, (limited) =>
+      const sent = await this.#withTimeLimit(undefined, (limited) =>
         this.#delivery.send(push, checked, limited),
       );
       outcomes.push(...sent.flat());
     }
-    report.outcomes = await settled(outcomes, signal);
+    report.outcomes = await settled(outcomes);
     return { outcomes: report.outcomes, warnings, assumptions };
   }
 
@@ -280,7 +313,7 @@ export class Distributor {
     report: ArrivalReport = {},
   ): Promise<ExportOutcome> {
     const content = { tenant, profiles: [{ labels: pushed.defaultAttributes ?? [], body: pushed.body }] };
-    return this.#retryDetector.track(content, signal, {
+    return this.#track(content, signal, report, {
       store: (tracked) => this.#storeExport(tenant, pushed, tracked, report, signal),
       isStored: () => true,
     });
@@ -297,8 +330,10 @@ export class Distributor {
     const { length: receivedBytes } = pushed.body;
     const estimatedBytes = estimateDecompressedBytes(pushed.body);
     this.#admission.checkEstimate(push, { receivedBytes, estimatedBytes });
-    return this.#withTimeLimit(signal, async (limited) => {
+    using client = untilAllLeave([{ signal }]);
+    return await this.#withTimeLimit(client.signal, async (limited) => {
       const prepared = await this.#preparation.otlpExport(push, pushed, limited);
+      client.stopWatching();
       report.profiles = prepared.reported;
       report.warnings = [...prepared.warnings, ...defectWarnings(prepared.defects)];
       this.#admission.charge(push, {
@@ -314,7 +349,7 @@ export class Distributor {
 
   /** Runs `work` under the push timeout, which is reported as `unavailable` to invite a retry. */
   async #withTimeLimit<T>(
-    signal: AbortSignal,
+    signal: AbortSignal | undefined,
     work: (signal: AbortSignal) => Promise<T>,
     extraMs = 0,
   ): Promise<T> {
@@ -322,7 +357,7 @@ export class Distributor {
     try {
       return await work(timeout.signal);
     } catch (error) {
-      if (signal.aborted || !(error instanceof DeadlineExceededError)) throw error;
+      if (signal?.aborted || !(error instanceof DeadlineExceededError)) throw error;
       throw new UnavailableError(
         {
           reason: "unavailable",
@@ -342,25 +377,25 @@ export class Distributor {
 }
 
 /**
- * Returns a signal that aborts when the clients of all pushes have left. A push whose client leaves
- * earlier fails at once. Dispose the result when the group is stored.
+ * Returns a signal that aborts when the clients of all pushes have left, unless `stopWatching` has
+ * been called or the result has been disposed. Until then, `onLeft` learns of each that leaves.
  */
-function untilAllLeave(group: readonly WaitingPush[]): { readonly signal: AbortSignal } & Disposable {
-  if (group.length === 1) return { signal: group[0]!.signal, [Symbol.dispose]() {} };
+function untilAllLeave<T extends { readonly signal: AbortSignal }>(
+  pushes: readonly T[],
+  onLeft: (push: T) => void = () => {},
+): { readonly signal: AbortSignal; stopWatching(): void } & Disposable {
   const all = new AbortController();
   const onLeave = (): void => {
-    const gone = group.filter(({ signal }) => signal.aborted);
-    for (const { completion, signal } of gone) completion.reject(signal.reason);
-    if (gone.length === group.length) all.abort(gone[0]!.signal.reason);
+    const gone = pushes.filter(({ signal }) => signal.aborted);
+    for (const push of gone) onLeft(push);
+    if (gone.length === pushes.length) all.abort(gone[0]!.signal.reason);
   };
-  for (const { signal } of group) signal.addEventListener("abort", onLeave);
+  const stopWatching = (): void => {
+    for (const { signal } of pushes) signal.removeEventListener("abort", onLeave);
+  };
+  for (const { signal } of pushes) signal.addEventListener("abort", onLeave);
   onLeave();
-  return {
-    signal: all.signal,
-    [Symbol.dispose]() {
-      for (const { signal } of group) signal.removeEventListener("abort", onLeave);
-    },
-  };
+  return { signal: all.signal, stopWatching, [Symbol.dispose]: stopWatching };
 }
 
 /**

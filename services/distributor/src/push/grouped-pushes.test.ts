@@ -70,9 +70,9 @@ describe("pushes that share a group", () => {
   });
 
   it("are charged against the rate one by one", async () => {
-    const ingestionBurstSizeMb = (1.9 * pushedCpu("a").body.length) / 2 ** 20;
+    const ingestionBurstSizeMb = pushedCpu("a").body.length / 2 ** 20;
     const bench = groupingBench({
-      limits: { ingestionBurstSizeMb, ingestionRateMb: 1e-6, maxProfileSizeBytes: 0 },
+      limits: { ingestionBurstSizeMb, ingestionRateMb: 1e-6 },
     });
     const results = await pushAll(bench, [[pushedCpu("a")], [pushedCpu("b")]]);
     expect(results).toEqual([[undefined], Code.ResourceExhausted]);

@@ -73,9 +73,10 @@ function labelBytes({ profile: { labels } }: Prepared): number {
   return sum(labels, ({ name, value }) => Buffer.byteLength(name) + Buffer.byteLength(value));
 }
 
-export function sizesOf(batches: readonly PreparedBatch[]): { indexedBytes: number; preparedBytes: number } {
+export function sizesOf(batches: readonly PreparedBatch[]): Omit<PushSize, "sizeBytes"> {
   return {
     indexedBytes: indexedBytesOf(batches),
+    serviceCount: new Set(batches.map(({ serviceName }) => serviceName)).size,
     preparedBytes: sum(batches, ({ columns }) => columns.length),
   };
 }

@@ -59,6 +59,7 @@ function moreImportant(outcomes: PushOutcomes, chosen: number | undefined, index
   return isClientError(outcomes[chosen]!) && !isClientError(outcomes[index]!) ? index : chosen;
 }
 
-function isClientError(error: Error): boolean {
+/** Tells whether an error is the fault of the request, so that a retry would not help. */
+export function isClientError(error: Error): boolean {
   return error instanceof DomainError && error.code === Code.InvalidArgument;
 }

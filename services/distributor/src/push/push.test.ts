@@ -223,13 +223,12 @@ describe("a failure of a segment writer", () => {
 
   it("that uses up all the time lets the client retry", async () => {
     const writers = [new FakeWriter(), new FakeWriter()];
-    const timeout = new AbortController();
-    writers[0]!.handler = () => {
-      timeout.abort(new DeadlineExceededError("deadline exceeded"));
-      throw timeout.signal.reason;
+    const { distributor, clock } = testBench({ writers });
+    writers[0]!.handler = async (_request, attempt) => {
+      await clock.advance(10_000);
+      throw attempt.reason;
     };
-    const { distributor } = testBench({ writers });
-    const [error] = await distributor.push("acme", [pushedCpu("api")], timeout.signal);
+    const [error] = await distributor.push("acme", [pushedCpu("api")], signal);
     expect(error).toMatchObject({
       code: Code.Unavailable,
       message: "timed out storing the profiles; retry",
@@ -259,7 +258,7 @@ describe("a failure of a segment writer", () => {
     expect(error.code).toBe(Code.Unavailable);
   });
 
-  it("does not lead to further attempts after the client has disconnected", async () => {
+  it("leads to further attempts even after the client has disconnected", async () => {
     const writers = [new FakeWriter(), new FakeWriter()];
     const client = new AbortController();
     writers[0]!.handler = () => {
@@ -268,7 +267,7 @@ describe("a failure of a segment writer", () => {
     };
     const bench = testBench({ writers });
     await bench.distributor.push("acme", [pushedCpu("api")], client.signal);
-    expect(writers[1]!.requests).toEqual([]);
+    expect(writers[1]!.services).toEqual(["api"]);
   });
 });
 

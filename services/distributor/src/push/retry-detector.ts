@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { saltProfileIds, profileIdsIn } from "@hearth/profile";
 import { scaledLimit, RecentMap, type Clock, type Random } from "@hearth/runtime";
 import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.ts";
+import type { PushHistory } from "../arrivals/report.ts";
 import type { PreparedBatch } from "../prepare/batch.ts";
 
 /*
@@ -28,7 +29,7 @@ const UPLOADS_BYTES = 12 * 2 ** 20;
 /** The memory for `RetryDetector.#failed`, which holds about 10,000 failed requests. */
 const FAILED_BYTES = 3 * 2 ** 20;
 /** The approximate memory of a timestamp and of an `Attempt`. */
-const VALUE_BYTES = { nanos: 24, attempt: 80 };
+const VALUE_BYTES = { nanos: 24, attempt: 112 };
 
 /** To recognize retries, we hash only this many bytes at each end of a body. */
 const END_BYTES = 4096;
@@ -48,6 +49,7 @@ interface Attempt {
   /** A random 32-bit integer. */
   readonly salt: number;
   readonly receivedNanos: bigint;
+  readonly history: PushHistory;
 }
 
 /**
@@ -62,6 +64,7 @@ export interface TrackedPush {
   readonly assignProfileIds: AssignProfileIds;
   /** The time at which the request was received, or for a retry, its first attempt. */
   readonly receivedNanos: bigint;
+  readonly history: PushHistory;
 }
 
 export interface PushWork<T> {
@@ -97,15 +100,15 @@ export class RetryDetector {
    */
   async track<T>(content: PushContent, client: AbortSignal, work: PushWork<T>): Promise<T> {
     using attempt = this.#shareTime(content, this.#start(content));
-    const { salt, receivedNanos } = attempt;
+    const { salt, receivedNanos, history } = attempt;
     let isOver = false;
     const fail = (): void => {
-      if (!isOver) this.#rememberFailed(content, { salt, receivedNanos });
+      if (!isOver) this.#rememberFailed(content, { salt, receivedNanos, history });
       isOver = true;
     };
     client.addEventListener("abort", fail, { once: true });
     try {
-      const result = await work.store({ assignProfileIds: profileIdAssigner(salt), receivedNanos });
+      const result = await work.store({ assignProfileIds: profileIdAssigner(salt), receivedNanos, history });
       isOver ||= work.isStored(result);
       return result;
     } finally {
@@ -131,11 +134,12 @@ export class RetryDetector {
   #start(content: PushContent): Attempt {
     const nowMs = this.#clock.monotonicMs();
     for (const map of [this.#failed, this.#uploads]) map.expire(nowMs, REMEMBERED_MS);
-    const { salt, receivedNanos } = this.#takeFailed(content) ?? {
+    const { salt, receivedNanos, history } = this.#takeFailed(content) ?? {
       salt: Math.floor(this.#random.next() * 2 ** 32),
       receivedNanos: this.#clock.nowNanos(),
+      history: { isMirrored: false },
     };
-    return { salt, receivedNanos: this.#firstUploadNanos(content, receivedNanos) };
+    return { salt, history, receivedNanos: this.#firstUploadNanos(content, receivedNanos) };
   }
 
   /**

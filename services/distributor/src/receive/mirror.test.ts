@@ -20,7 +20,8 @@ describe("Mirror", () => {
       { clock, logger, metrics: distributorMetrics(registry) },
     );
     const copy = bodyCopy("/ingest?name=a", { authorization: "Bearer client" }, new Uint8Array(10));
-    for (let n = 0; n < 3; n++) mirror.send("acme", copy);
+    for (let n = 0; n < 3; n++)
+      mirror.follow(Promise.resolve(), { tenant: "acme", report: {}, copy: () => copy });
     const [{ url, headers }] = (await once(server, "request")) as [IncomingMessage];
     await clock.advance(60_000);
     await mirror[Symbol.asyncDispose]();

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { toBinary } from "@bufbuild/protobuf";
+import { Code, DomainError, isStorageFailure } from "@hearth/errors";
 import { PusherService, PushRequestSchema, type PushRequest } from "@hearth/proto/push/v1";
 import { methodPath } from "@hearth/rpc";
 import { credentialsOf, errorExcerpt, outboundPool, type OutboundPool } from "@hearth/rpc/outbound";
@@ -7,8 +8,10 @@ import { type Clock, deadline, TaskGroup } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
 import { FormData } from "undici";
+import type { ArrivalReport } from "../arrivals/report.ts";
 import type { DistributorSettings } from "../config.ts";
 import type { DistributorMetrics } from "../metrics.ts";
+import { isClientError, type PushOutcomes } from "../push/push-outcome.ts";
 
 /**
  * The header that marks a request as a mirrored copy. Such requests are never mirrored again, which
@@ -29,6 +32,13 @@ export interface MirrorDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Pick<DistributorMetrics, "mirroredRequests">;
+}
+
+export interface MirroredRequest {
+  readonly tenant: string;
+  readonly report: ArrivalReport;
+  /** Creates the copy. It may leave out the profiles that have an error in `outcomes`. */
+  readonly copy: (outcomes: PushOutcomes) => RequestCopy;
 }
 
 /**
@@ -53,8 +63,33 @@ export class Mirror implements AsyncDisposable {
     this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
   }
 
-  /** Sends a copy of a request in the background, unless too many bytes are in flight. */
-  send(tenant: string, copy: RequestCopy): void {
+  /**
+   * Waits in the background until a request has been processed, whether or not its client is still
+   * there. If anything was stored, this sends a copy or counts one as lost.
+   *
+   * @param processed - rejects with the error that the client gets, if any.
+   */
+  follow(processed: Promise<unknown>, request: MirroredRequest): void {
+    const { tenant, report, copy } = request;
+    const isDone = processed.then(
+      () => true,
+      () => false,
+    );
+    this.#tasks.spawn("mirror", async () => {
+      const action = (await isDone) ? "copy" : actionAfterFailure(report);
+      const { history = { isMirrored: false }, outcomes = [] } = report;
+      if (action === "none" || history.isMirrored) return;
+      if (action === "lose")
+        return this.#noteLost(
+          "dropped",
+          "a request failed with a retryable error, but some of it may be stored",
+        );
+      history.isMirrored = true;
+      await this.#send(tenant, copy(outcomes));
+    });
+  }
+
+  async #send(tenant: string, copy: RequestCopy): Promise<void> {
     const sizeBytes = Math.max(MIN_COPY_BYTES, copy.sizeBytes);
     const limitBytes = this.#settings.mirrorMaxInFlightBytes;
     if (this.#inFlightBytes + sizeBytes > limitBytes) {
@@ -65,16 +100,14 @@ export class Mirror implements AsyncDisposable {
       return;
     }
     this.#inFlightBytes += sizeBytes;
-    this.#tasks.spawn("mirror", async () => {
-      try {
-        await this.#post(tenant, copy);
-        this.#deps.metrics.mirroredRequests.inc({ outcome: "sent" });
-      } catch (error) {
-        this.#noteLost("failed", (error as Error).message);
-      } finally {
-        this.#inFlightBytes -= sizeBytes;
-      }
-    });
+    try {
+      await this.#post(tenant, copy);
+      this.#deps.metrics.mirroredRequests.inc({ outcome: "sent" });
+    } catch (error) {
+      this.#noteLost("failed", (error as Error).message);
+    } finally {
+      this.#inFlightBytes -= sizeBytes;
+    }
   }
 
   /** Waits for in-flight mirror requests to finish, then closes the connection pool. */
@@ -118,6 +151,20 @@ export class Mirror implements AsyncDisposable {
 }
 
 /**
+ * Decides what to do about a request that has failed. If the client may repeat it, we send no copy,
+ * because each attempt would add the profiles that it has stored to the mirror again.
+ */
+function actionAfterFailure({ profiles = [], outcomes = [] }: ArrivalReport): "copy" | "lose" | "none" {
+  const isAnyStored = outcomes.some((error, index) => !error && profiles[index]?.batches?.length);
+  // A segment writer that has timed out or was cut off may have stored the profiles all the same.
+  const isInDoubt = outcomes.some(
+    (error) => error instanceof DomainError && error.code === Code.Unavailable && !isStorageFailure(error),
+  );
+  if (!isAnyStored && !isInDoubt) return "none";
+  return outcomes.every((error) => !error || isClientError(error)) ? "copy" : "lose";
+}
+
+/**
  * A copy of a client's request, in a form that can be sent to the mirror (a second server) over
  * plain HTTP. The copy never contains the client's credentials.
  */
@@ -131,8 +178,16 @@ export interface RequestCopy {
   readonly body: () => Uint8Array | FormData;
 }
 
-/** Creates a copy of a Push request. It uses the Connect protocol, whatever the client used. */
-export function pushCopy(request: PushRequest): RequestCopy {
+/**
+ * Creates a copy of the profiles of a Push request that have no error in `outcomes`. It uses the
+ * Connect protocol, whatever the client used.
+ */
+export function pushCopy(pushed: PushRequest, outcomes: PushOutcomes): RequestCopy {
+  let index = 0;
+  const series = pushed.series
+    .map((each) => ({ ...each, samples: each.samples.filter(() => !outcomes[index++]) }))
+    .filter(({ samples }) => samples.length > 0);
+  const request = { ...pushed, series };
   const sizes = request.series.flatMap(({ labels, samples }) => [
     ...labels.map(({ name, value }) => name.length + value.length),
     ...samples.map(({ rawProfile, ID }) => rawProfile.length + ID.length),

@@ -18,6 +18,7 @@ import { TENANT_HEADER } from "@hearth/tenancy";
 import { ManualClock } from "@hearth/testing";
 
 import { ArrivalCollector } from "../../src/arrivals/arrival-collector.ts";
+import type { DistributorSettings } from "../../src/config.ts";
 import { DistributorService, distributorSettings } from "../../src/index.ts";
 import { defaultTenantLimits, fakeRouter, FakeWriter, NOW_MS } from "./fakes.ts";
 
@@ -45,7 +46,7 @@ export interface TestTenant {
   readonly writer: FakeWriter;
   /** Sends a request, and waits until its arrivals are recorded. Send one request at a time. */
   send(sent: Sent, signal?: AbortSignal): Promise<RawResponse>;
-  /** Resolves when the arrivals of the latest request are recorded. */
+  /** Resolves when the latest request ends. Its arrivals are then recorded, unless it is still being stored. */
   recorded(): Promise<void>;
   arrivals(): Promise<Arrival[]>;
 }
@@ -58,13 +59,13 @@ export interface TestServer {
 }
 
 /** Creates a server that runs for all tests of the calling file. */
-export function testServer(): TestServer {
+export function testServer(settings: Partial<DistributorSettings> = {}): TestServer {
   const clock = new ManualClock(NOW_MS);
   const registry = new MetricRegistry();
   const tenants = new Map<string, { limits: TenantLimits; writer: FakeWriter }>();
   let ended = Promise.withResolvers<void>();
   const service = new DistributorService(
-    { ...defaultsOf(distributorSettings), workerThreads: 1, maxGroupWaitMs: 0 },
+    { ...defaultsOf(distributorSettings), workerThreads: 1, maxGroupWaitMs: 0, ...settings },
     {
       router: fakeRouter([
         { push: (request, signal) => tenants.get(request.tenant!)!.writer.push(request, signal) },

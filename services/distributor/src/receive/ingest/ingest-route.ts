@@ -4,7 +4,7 @@ import { clientSignal, needs, sendPlainError } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { seriesLabels } from "../../prepare/recording/pushed-recording.ts";
-import { requestError } from "../../push/push-outcome.ts";
+import { type RecordingOutcome, requestError } from "../../push/push-outcome.ts";
 import { UnreadableProfileError } from "../../errors.ts";
 import {
   delayResponses,
@@ -69,22 +69,27 @@ async function ingest(
   if (upload === undefined) return [];
   if (upload.type === "pprof") report.format = "pprof";
   const mirror = mirrorFor(request, deps);
-  const { outcomes, warnings, assumptions } =
-    upload.type === "pprof"
-      ? {
-          outcomes: await distributor.push(tenant, [upload.profile], signal, report),
-          warnings: [],
-          assumptions: [],
-        }
-      : await distributor.pushRecording(
-          tenant,
-          { ...upload.recording, isBodyTransferable: mirror === undefined },
-          signal,
-          report,
-        );
-  const error = requestError(outcomes, (index) => `profile ${index + 1}`);
-  if (error) throw error;
-  mirror?.send(tenant, upload.copyTo(`/ingest${search}`));
+  const store = async (): Promise<RecordingOutcome> => {
+    const outcome =
+      upload.type === "pprof"
+        ? {
+            outcomes: await distributor.push(tenant, [upload.profile], signal, report),
+            warnings: [],
+            assumptions: [],
+          }
+        : await distributor.pushRecording(
+            tenant,
+            { ...upload.recording, isBodyTransferable: mirror === undefined },
+            signal,
+            report,
+          );
+    const error = requestError(outcome.outcomes, (index) => `profile ${index + 1}`);
+    if (error) throw error;
+    return outcome;
+  };
+  const stored = store();
+  mirror?.follow(stored, { tenant, report, copy: () => upload.copyTo(`/ingest${search}`) });
+  const { warnings, assumptions } = await stored;
   const { fromNanos, untilNanos } = parameters.description;
   if (fromNanos === undefined || untilNanos === undefined) return [...warnings, ...assumptions];
   // We take a request with both times to be from an agent. Like Pyroscope, we respond to its valid

@@ -50,17 +50,13 @@ export function exportService(
     const incoming = context.values.get(incomingRequestKey);
     chargeProfileMemory(incoming, [body]);
     const report = reportOf(incoming);
-    const partialSuccess = partialSuccessOf(
-      await distributor.pushExport(tenant, pushed, context.signal, report).catch(throwWithReason),
-    );
+    const stored = distributor
+      .pushExport(tenant, pushed, context.signal, report)
+      .then(partialSuccessOf, throwWithReason);
+    const headers = { "content-type": "application/x-protobuf", "content-encoding": received?.compression };
     if (!context.requestHeader.has(MIRRORED_HEADER))
-      mirror?.send(
-        tenant,
-        exportCopy(
-          { "content-type": "application/x-protobuf", "content-encoding": received?.compression },
-          body,
-        ),
-      );
+      mirror?.follow(stored, { tenant, report, copy: () => exportCopy(headers, body) });
+    const partialSuccess = await stored;
     await delay.wait({
       tenant,
       startMs,

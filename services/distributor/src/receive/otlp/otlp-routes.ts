@@ -106,11 +106,14 @@ async function store(
   const compression = compressionOf(request.headers["content-encoding"]);
   const [name] = [(request.query as { name?: string | string[] }).name].flat();
   const pushed = { body, encoding, compression, defaultAttributes: defaultAttributesOf(name) };
-  const partialSuccess = partialSuccessOf(
-    await distributor.pushExport(tenant, pushed, clientSignal(reply), reportOf(request.raw)),
-  );
-  mirrorFor(request, deps)?.send(tenant, exportCopy(request.headers, body, name));
-  return partialSuccess;
+  const report = reportOf(request.raw);
+  const stored = distributor.pushExport(tenant, pushed, clientSignal(reply), report).then(partialSuccessOf);
+  mirrorFor(request, deps)?.follow(stored, {
+    tenant,
+    report,
+    copy: () => exportCopy(request.headers, body, name),
+  });
+  return stored;
 }
 
 /** Sends an error as OTLP requires: as a `google.rpc.Status` in the encoding of the request. */

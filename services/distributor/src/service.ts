@@ -95,7 +95,7 @@ export class DistributorService implements AsyncDisposable {
         const startMs = this.#delay.start();
         const tenant = tenantOfPush(values.get(tenantsKey));
         const incoming = values.get(incomingRequestKey);
-        chargeProfileMemory(
+        await chargeProfileMemory(
           incoming,
           request.series.flatMap(({ samples }) => samples.map(({ rawProfile }) => rawProfile)),
         );

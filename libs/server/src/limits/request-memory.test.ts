@@ -5,7 +5,7 @@ import { Socket } from "node:net";
 import { createClient, Code } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { describe, expect, it } from "@jest/globals";
-import { ResourceExhaustedError } from "@hearth/errors";
+import { CanceledError, ResourceExhaustedError } from "@hearth/errors";
 import { PusherService } from "@hearth/proto/push/v1";
 import { implement } from "@hearth/rpc";
 import { ManualClock } from "@hearth/testing";
@@ -13,6 +13,7 @@ import { ManualClock } from "@hearth/testing";
 import {
   countBody,
   countWork,
+  countWorkInTurn,
   MAX_WAIT_MS,
   READ_BYTES,
   RequestMemory,
@@ -120,9 +121,9 @@ describe("a burst of large bodies", () => {
   it("rejects what has no place to wait, while those that were let in can finish", () => {
     const { sent, begun } = burst(90);
     expect(begun()).toEqual([0, 1, 88, 89]);
-    countBody(sent[88]!.request, 16 * MIB);
+    countBody(sent[88]!.request, 24 * MIB);
     expect(() => countBody(sent[89]!.request, 1)).toThrow(ResourceExhaustedError);
-    for (const { request } of sent.slice(0, 2)) countBody(request, 8 * MIB);
+    for (const { request } of sent.slice(0, 2)) countBody(request, 4 * MIB);
   });
 
   it("counts the work on a body, but not so much that the body could never pass", () => {
@@ -130,6 +131,50 @@ describe("a burst of large bodies", () => {
     countWork(sent[0]!.request, MIB);
     countWork(sent[1]!.request, 1000 * MIB);
     expect(memory.bytes).toBe(9 * MIB);
+  });
+});
+
+describe("a burst of small bodies that need more memory than there is", () => {
+  /** A tenant may hold 32 MiB, and each request needs 1 MiB besides its body. */
+  function burst(count: number) {
+    const clock = new ManualClock();
+    const memory = new RequestMemory(64 * MIB, { clock });
+    const send = (tenant: string) => {
+      const sent = requestOf(memory, tenant, READ_BYTES);
+      countBody(sent.request, READ_BYTES);
+      return { ...sent, started: countWorkInTurn(sent.request, MIB) };
+    };
+    return { clock, memory, send, sent: Array.from({ length: count }, () => send("a")) };
+  }
+
+  it("is processed a few at a time, and loses nothing", async () => {
+    const { memory, sent } = burst(200);
+    for (const { started, end } of sent) {
+      await started;
+      expect(memory.bytes).toBeLessThanOrEqual(32 * MIB);
+      end();
+    }
+    expect(memory.bytes).toBe(0);
+  });
+
+  it("delays no other tenant", async () => {
+    await expect(burst(200).send("b").started).resolves.toBeUndefined();
+  });
+
+  it("forgets a request whose client has left", async () => {
+    const { memory, sent } = burst(20);
+    const before = memory.bytes;
+    sent[19]!.end();
+    await expect(sent[19]!.started).rejects.toThrow(CanceledError);
+    expect(memory.bytes).toBe(before - READ_BYTES);
+  });
+
+  it("is rejected in part if the earlier requests do not end", async () => {
+    const { clock, memory, sent } = burst(200);
+    const settled = Promise.allSettled(sent.map(({ started }) => started));
+    await clock.advance(MAX_WAIT_MS);
+    expect((await settled).at(-1)).toMatchObject({ reason: expect.any(ResourceExhaustedError) });
+    expect(memory.bytes).toBeLessThanOrEqual(32 * MIB);
   });
 });
 

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
-import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
+import { CanceledError, ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import { type Clock, FairQueue, ResourcePool } from "@hearth/runtime";
 
 /** The fraction of the memory limit that a single tenant may use. */
@@ -14,6 +14,10 @@ const RESERVED_FRACTION = 0.25;
 const SMALL_TENANT_FRACTION = 1 / 32;
 /** We start to read a body only if usage stays below this fraction, leaving it room to grow. */
 const START_READ_FRACTION = 0.5;
+/** A request that could not wait any longer may fill this fraction of the limits. */
+const LATE_FRACTION = 0.75;
+/** A tenant's requests start their work below this fraction of the limit. The rest is for bodies. */
+const WORKING_FRACTION = MAX_TENANT_FRACTION / 2;
 
 /**
  * Estimates of the memory that one request needs are capped at this fraction of the limit. A very
@@ -64,7 +68,7 @@ export class UnreadRequests {
  * the requests with a reservation have room to finish.
  */
 function beginWithoutReservation(account: Account): void {
-  account.fraction = START_READ_FRACTION;
+  account.fraction = LATE_FRACTION;
   account.begin();
 }
 
@@ -117,6 +121,8 @@ interface Account {
   fraction: number;
   /** When the wait or the reservation ends. */
   untilMs: number;
+  /** Set while the request has its body, and waits for the memory to process it. */
+  startWork?: (() => void) | undefined;
 }
 
 /**
@@ -127,6 +133,9 @@ interface Account {
  * read a body, it never waits again, but is rejected if it does not fit. Half-read bodies therefore
  * cannot block each other. Reservations only delay others and never cause a rejection, so a sender
  * cannot take more from others than it has really sent.
+ *
+ * Other bodies are read at once. They are usually compressed, and need several times their size to
+ * be processed. So in a burst, they wait for that memory until their tenant's earlier requests end.
  *
  * One request may exceed the limit, because a retry would have no better chance of fitting. The
  * others keep a small part of the limit beside it, so that a large upload and the agents' regular
@@ -140,6 +149,9 @@ export class RequestMemory {
   /** Counts the requests in `#waiting`. */
   readonly #waitCounts: ResourcePool;
   readonly #waiting = new FairQueue<Account>();
+  /** The requests that wait to be processed, and the bytes of their bodies. */
+  readonly #parked = new FairQueue<Account>();
+  readonly #parkedBytes = new ResourcePool();
   /** The accounts that wait or have a reservation. */
   readonly #timed = new Set<Account>();
   #isTicking = false;
@@ -176,9 +188,11 @@ export class RequestMemory {
       fraction: 1,
       untilMs: 0,
     };
-    counters.set(request, (bytes, isEstimate) =>
-      this.#take(account, isEstimate ? this.#capped(bytes) : bytes),
-    );
+    counters.set(request, {
+      body: (bytes) => this.#take(account, bytes),
+      work: (bytes) => this.#take(account, this.#capped(bytes)),
+      workInTurn: (bytes) => this.#takeForWork(account, this.#capped(bytes), request),
+    });
     response.once("close", () => {
       counters.delete(request);
       this.#end(account);
@@ -204,6 +218,39 @@ export class RequestMemory {
     account.usedBytes = own;
     this.#used.add(account.fairnessKey, bytes);
     this.#addReserved(account, -Math.min(bytes, account.reservedBytes));
+  }
+
+  async #takeForWork(account: Account, bytes: number, request: IncomingMessage): Promise<void> {
+    const { fairnessKey, expectedBytes, usedBytes } = account;
+    const isNext = this.#parkedBytes.usedBy(fairnessKey) === 0 && this.#mayWork(account, usedBytes);
+    // A request with expected bytes has had its wait.
+    if (isNext || expectedBytes > 0) return this.#take(account, bytes);
+    return new Promise((resolve, reject) => {
+      account.startWork = () => {
+        account.startWork = undefined;
+        this.#parkedBytes.add(fairnessKey, -usedBytes);
+        try {
+          if (!counters.has(request)) throw new CanceledError("the client disconnected");
+          resolve(this.#take(account, bytes));
+        } catch (error) {
+          reject(error as Error);
+        }
+      };
+      this.#parkedBytes.add(fairnessKey, usedBytes);
+      this.#parked.add(account);
+      this.#limitTime(account, MAX_WAIT_MS);
+    });
+  }
+
+  /** @param ownBytes - what the request holds, unless that already counts as parked. */
+  #mayWork(account: Account, ownBytes = 0): boolean {
+    const { fairnessKey } = account;
+    const largest = this.#largest;
+    const isOtherLargest = largest?.fairnessKey === fairnessKey && largest !== account && !largest.startWork;
+    const idleBytes = this.#parkedBytes.usedBy(fairnessKey) + ownBytes;
+    const workingBytes =
+      this.#used.usedBy(fairnessKey) - idleBytes - (isOtherLargest ? largest.usedBytes : 0);
+    return workingBytes < this.#maxBytes * WORKING_FRACTION;
   }
 
   #hasCapacityFor({ fairnessKey, expectedBytes }: Account): boolean {
@@ -244,6 +291,7 @@ export class RequestMemory {
   #endWaitOrReservation(account: Account): boolean {
     if (!this.#timed.delete(account)) return false;
     this.#addReserved(account, -account.reservedBytes);
+    if (this.#parked.drop(account)) account.startWork!();
     const wasWaiting = this.#waiting.drop(account);
     if (wasWaiting) this.#waitCounts.add(account.fairnessKey, -1);
     return wasWaiting;
@@ -251,6 +299,12 @@ export class RequestMemory {
 
   /** Serves tenants round-robin, and skips those whose next request does not fit. */
   #beginWaiting(): void {
+    while (!this.#parked.isEmpty) {
+      const next = this.#parked.takeIf((account) => this.#mayWork(account));
+      if (next === undefined) break;
+      this.#timed.delete(next);
+      next.startWork!();
+    }
     while (!this.#waiting.isEmpty) {
       const next = this.#waiting.takeIf((account) => this.#hasCapacityFor(account));
       if (next === undefined) return;
@@ -290,7 +344,13 @@ export class RequestMemory {
   }
 }
 
-const counters = new WeakMap<IncomingMessage, (bytes: number, isEstimate: boolean) => void>();
+interface Counter {
+  body(bytes: number): void;
+  work(bytes: number): void;
+  workInTurn(bytes: number): Promise<void>;
+}
+
+const counters = new WeakMap<IncomingMessage, Counter>();
 
 /**
  * Charges `bytes` to a request, until its response ends.
@@ -298,12 +358,22 @@ const counters = new WeakMap<IncomingMessage, (bytes: number, isEstimate: boolea
  * @throws {ResourceExhaustedError} if this exceeds the per-tenant or the overall limit.
  */
 export function countBody(request: IncomingMessage, bytes: number): void {
-  counters.get(request)?.(bytes, false);
+  counters.get(request)?.body(bytes);
 }
 
 /** Like {@link countBody}, for an estimate (which we cap) of the memory to process the body. */
 export function countWork(request: IncomingMessage, bytes: number): void {
-  counters.get(request)?.(bytes, true);
+  counters.get(request)?.work(bytes);
+}
+
+/**
+ * Like {@link countWork}, but first waits for up to `MAX_WAIT_MS` while the tenant's other requests
+ * use much memory. Call it once, after the whole body has been read.
+ *
+ * @throws {CanceledError} if the client leaves meanwhile.
+ */
+export async function countWorkInTurn(request: IncomingMessage, bytes: number): Promise<void> {
+  await counters.get(request)?.workInTurn(bytes);
 }
 
 /** Returns the size of a body that can be left in its socket, or else 0. */

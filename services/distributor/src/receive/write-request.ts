@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { DomainError, InternalError, rejectionOf, RestatedError } from "@hearth/errors";
 import { estimateDecompressedBytes } from "@hearth/formats/pprof";
 import { isAbort, isExpected } from "@hearth/rpc";
-import { callerOf, clientSignal, countWork, HttpRejection, readBody } from "@hearth/server";
+import { callerOf, clientSignal, countWorkInTurn, HttpRejection, readBody } from "@hearth/server";
 import { tenantOfPush } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
@@ -62,10 +62,10 @@ export function mirrorFor(request: FastifyRequest, { mirror }: WriteRouteDeps): 
  * @throws {HttpRejection} if the body exceeds the limit.
  * @throws {ResourceExhaustedError} if there is no memory for preparing it.
  */
-export function bodyOf(request: FastifyRequest, limit: BodyLimit): Uint8Array {
+export async function bodyOf(request: FastifyRequest, limit: BodyLimit): Promise<Uint8Array> {
   const body = request.body instanceof Uint8Array ? request.body : new Uint8Array(0);
   checkBodySize(body.length, limit);
-  chargeProfileMemory(request.raw, [body]);
+  await chargeProfileMemory(request.raw, [body]);
   return body;
 }
 
@@ -115,14 +115,14 @@ const MAX_COUNTED_RATIO = 32;
  *
  * @throws {ResourceExhaustedError} if requests would hold too much memory.
  */
-export function chargeProfileMemory(
+export async function chargeProfileMemory(
   request: IncomingMessage | undefined,
   bodies: readonly Uint8Array[],
-): void {
+): Promise<void> {
   let sizeBytes = 0;
   for (const body of bodies)
     sizeBytes += body.length + Math.min(estimateDecompressedBytes(body), body.length * MAX_COUNTED_RATIO);
-  if (request) countWork(request, sizeBytes);
+  if (request) await countWorkInTurn(request, sizeBytes);
 }
 
 /**

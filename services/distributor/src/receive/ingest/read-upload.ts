@@ -36,10 +36,10 @@ export async function readUpload(
   const { format, description } = parameters;
   const contentType = request.headers["content-type"] ?? "";
   if (contentType.toLowerCase().includes("multipart/form-data")) {
-    const form = bodyOf(request, format === "pprof" ? limits.pprofForm : limits.body);
+    const form = await bodyOf(request, format === "pprof" ? limits.pprofForm : limits.body);
     return formUpload(await parseForm(form, contentType, clock), parameters);
   }
-  const body = bodyOf(request, limits.body);
+  const body = await bodyOf(request, limits.body);
   const file = { body, hasGzipEncoding: hasGzipEncoding(request.headers["content-encoding"]) };
   if (body.length === 0) {
     if (format !== "pprof" && format !== "jfr") return undefined;

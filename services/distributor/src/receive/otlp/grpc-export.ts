@@ -48,7 +48,7 @@ export function exportService(
     const body = received?.bytes ?? toBinary(rawExportSchema, request);
     const pushed = { body, encoding: "protobuf", compression: received?.compression ?? "identity" } as const;
     const incoming = context.values.get(incomingRequestKey);
-    chargeProfileMemory(incoming, [body]);
+    await chargeProfileMemory(incoming, [body]);
     const report = reportOf(incoming);
     const stored = distributor
       .pushExport(tenant, pushed, context.signal, report)

@@ -102,12 +102,12 @@ async function store(
   checkProtocolVersion(request.headers[VERSION_HEADER]);
   const { distributor } = deps;
   const tenant = tenantOf(request);
-  const body = bodyOf(request, distributor.bodyLimit(tenant));
+  const [report, signal] = [reportOf(request.raw), clientSignal(reply)];
+  const body = await bodyOf(request, distributor.bodyLimit(tenant));
   const compression = compressionOf(request.headers["content-encoding"]);
   const [name] = [(request.query as { name?: string | string[] }).name].flat();
   const pushed = { body, encoding, compression, defaultAttributes: defaultAttributesOf(name) };
-  const report = reportOf(request.raw);
-  const stored = distributor.pushExport(tenant, pushed, clientSignal(reply), report).then(partialSuccessOf);
+  const stored = distributor.pushExport(tenant, pushed, signal, report).then(partialSuccessOf);
   mirrorFor(request, deps)?.follow(stored, {
     tenant,
     report,

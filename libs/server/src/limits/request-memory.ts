@@ -223,8 +223,8 @@ export class RequestMemory {
   async #takeForWork(account: Account, bytes: number, request: IncomingMessage): Promise<void> {
     const { fairnessKey, expectedBytes, usedBytes } = account;
     const isNext = this.#parkedBytes.usedBy(fairnessKey) === 0 && this.#mayWork(account, usedBytes);
-    // A request with expected bytes has had its wait.
-    if (isNext || expectedBytes > 0) return this.#take(account, bytes);
+    const hadReservation = expectedBytes > 0 && account.fraction === 1;
+    if (isNext || hadReservation) return this.#take(account, bytes);
     return new Promise((resolve, reject) => {
       account.startWork = () => {
         account.startWork = undefined;

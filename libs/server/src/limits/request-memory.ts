@@ -233,7 +233,7 @@ export class RequestMemory {
           if (!counters.has(request)) throw new CanceledError("the client disconnected");
           resolve(this.#take(account, bytes));
         } catch (error) {
-          reject(error as Error);
+          reject(error);
         }
       };
       this.#parkedBytes.add(fairnessKey, usedBytes);

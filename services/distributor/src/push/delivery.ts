@@ -13,8 +13,8 @@ import type { PreparedBatch, StoreOutcome } from "../prepare/batch.ts";
 import { uploadIdOf } from "../prepare/pprof/prepare-input.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
 import type { AssignProfileIds } from "./retry-detector.ts";
-import { batchesOf, reportBatches, type Prepared } from "./prepared.ts";
-import type { PushOutcomes } from "./push-outcome.ts";
+import { batchesOf, reportBatches, splitIntoChunks, type Prepared } from "./prepared.ts";
+import { isClientError, type PushOutcomes } from "./push-outcome.ts";
 
 export interface DeliveryDeps {
   readonly sender: BatchSender;
@@ -115,14 +115,15 @@ export class Delivery {
   /**
    * Checks an OTLP export's batches against the series limits, and sends the batches that pass.
    *
-   * @throws the first error if any batch was rejected or could not be stored. The remaining batches
-   *   are still stored.
+   * @param withTimeLimit - limits the time for each chunk of a large export.
+   * @throws the first error if any batch was rejected or could not be stored. Other batches may
+   *   still be stored.
    */
   async sendExport(
     push: Push,
     batches: readonly PreparedBatch[],
     report: ArrivalReport,
-    signal: AbortSignal,
+    withTimeLimit: <T>(work: (signal: AbortSignal) => Promise<T>) => Promise<T>,
   ): Promise<void> {
     const { tenant, limits } = push;
     await this.#indexQuota.lookUp(push, batches);
@@ -130,7 +131,15 @@ export class Delivery {
     const accepted = batches.filter((_, index) => !limitErrors[index]);
     const rejected = batches.filter((_, index) => limitErrors[index]);
     this.#reportBinaries(tenant, accepted);
-    const stored = await this.#deps.sender.send(tenant, accepted, limits, signal);
+    const stored: StoreOutcome[] = [];
+    for (const chunk of splitIntoChunks(accepted, (batch) => [batch])) {
+      // The client will send everything again, so it need not wait for the remaining chunks.
+      const failure = stored.find((error) => error && !isClientError(error));
+      const outcomes = failure
+        ? chunk.map(() => failure)
+        : await withTimeLimit((signal) => this.#deps.sender.send(tenant, chunk, limits, signal));
+      for (const outcome of outcomes) stored.push(outcome);
+    }
     this.#counters.rejectedBatches("series_limit", tenant, rejected);
     reportBatches(report, [...accepted, ...rejected], [...stored, ...limitErrors.filter(Boolean)]);
     const error = [...stored, ...limitErrors].find((outcome) => outcome !== undefined);

@@ -37,6 +37,7 @@ import {
 } from "./retry-detector.ts";
 import { Preparation, type ProfilesPush } from "./preparation.ts";
 import {
+  batchesOf,
   defectWarnings,
   pushSizeOf,
   reportedProfile,
@@ -71,7 +72,7 @@ interface WaitingPush extends ProfilesPush, Groupable {
 }
 
 const MIB = 2 ** 20;
-/** The time that is added to the push timeout for each MiB of a decompressed recording. */
+/** The time that is added to the push timeout for each MiB of a decompressed recording or export. */
 const PARSING_MS_PER_MIB = 250;
 
 /**
@@ -192,7 +193,7 @@ export class Distributor {
 
   /** Stores the pushes of one tenant together, and responds to each of them. It never rejects. */
   async #storeGroup(group: readonly WaitingPush[]): Promise<void> {
-    using clients = untilAllLeave(group, ({ completion, signal }) => completion.reject(signal.reason));
+    using clients = untilAllLeave(group);
     try {
       await this.#withTimeLimit(clients.signal, async (limited) => {
         limited.throwIfAborted();
@@ -270,7 +271,6 @@ export class Distributor {
     const push = this.#startPush(tenant, 1, receivedNanos);
     const estimatedBytes = estimateDecompressedBytes(pushed.body);
     this.#admission.checkEstimate(push, { receivedBytes: pushed.body.length, estimatedBytes });
-    const parsingMs = Math.floor(estimatedBytes / MIB) * PARSING_MS_PER_MIB;
     const {
       prepared,
       sizeBytes,
@@ -280,12 +280,12 @@ export class Distributor {
     } = await this.#withTimeLimit(
       signal,
       (limited) => this.#preparation.recording(push, pushed, limited),
-      parsingMs,
+      parsingMsOf(estimatedBytes),
     );
     reportRecording(report, { prepared, format, warnings });
     this.#admission.chargeRecording(push, sizeBytes, pushSizeOf(prepared));
     const outcomes: PendingOutcome[] = [];
-    for (const chunk of splitIntoChunks(prepared)) {
+    for (const chunk of splitIntoChunks(prepared, batchesOf)) {
       await this.#delivery.lookUp(push, chunk);
       const checked = [this.#delivery.check(push, chunk, assignProfileIds)];
       const sent = await this.#withTimeLimit(undefined, (limited) =>
@@ -330,21 +330,20 @@ export class Distributor {
     const { length: receivedBytes } = pushed.body;
     const estimatedBytes = estimateDecompressedBytes(pushed.body);
     this.#admission.checkEstimate(push, { receivedBytes, estimatedBytes });
-    using client = untilAllLeave([{ signal }]);
-    return await this.#withTimeLimit(client.signal, async (limited) => {
-      const prepared = await this.#preparation.otlpExport(push, pushed, limited);
-      client.stopWatching();
-      report.profiles = prepared.reported;
-      report.warnings = [...prepared.warnings, ...defectWarnings(prepared.defects)];
-      this.#admission.charge(push, {
-        sizeBytes: prepared.decompressedSizeBytes,
-        ...sizesOf(prepared.batches),
-      });
-      const rejected = this.#metering.chargeExport(push, prepared.evaluated);
-      if (!prepared.hasUploadIds) assignProfileIds(prepared.batches, prepared.isUnique);
-      await this.#delivery.sendExport(push, prepared.batches, report, limited);
-      return exportOutcome(prepared, rejected);
-    });
+    const prepared = await this.#withTimeLimit(
+      signal,
+      (limited) => this.#preparation.otlpExport(push, pushed, limited),
+      parsingMsOf(estimatedBytes),
+    );
+    report.profiles = prepared.reported;
+    report.warnings = [...prepared.warnings, ...defectWarnings(prepared.defects)];
+    this.#admission.charge(push, { sizeBytes: prepared.decompressedSizeBytes, ...sizesOf(prepared.batches) });
+    const rejected = this.#metering.chargeExport(push, prepared.evaluated);
+    if (!prepared.hasUploadIds) assignProfileIds(prepared.batches, prepared.isUnique);
+    await this.#delivery.sendExport(push, prepared.batches, report, (work) =>
+      this.#withTimeLimit(undefined, work),
+    );
+    return exportOutcome(prepared, rejected);
   }
 
   /** Runs `work` under the push timeout, which is reported as `unavailable` to invite a retry. */
@@ -376,24 +375,27 @@ export class Distributor {
   }
 }
 
+function parsingMsOf(sizeBytes: number): number {
+  return Math.floor(sizeBytes / MIB) * PARSING_MS_PER_MIB;
+}
+
 /**
- * Returns a signal that aborts when the clients of all pushes have left, unless `stopWatching` has
- * been called or the result has been disposed. Until then, `onLeft` learns of each that leaves.
+ * Returns a signal that aborts when the clients of all pushes have left. A push whose client leaves
+ * earlier fails at once. Both end when you call `stopWatching`, or dispose the result.
  */
-function untilAllLeave<T extends { readonly signal: AbortSignal }>(
-  pushes: readonly T[],
-  onLeft: (push: T) => void = () => {},
+function untilAllLeave(
+  group: readonly WaitingPush[],
 ): { readonly signal: AbortSignal; stopWatching(): void } & Disposable {
   const all = new AbortController();
   const onLeave = (): void => {
-    const gone = pushes.filter(({ signal }) => signal.aborted);
-    for (const push of gone) onLeft(push);
-    if (gone.length === pushes.length) all.abort(gone[0]!.signal.reason);
+    const gone = group.filter(({ signal }) => signal.aborted);
+    for (const { completion, signal } of gone) completion.reject(signal.reason);
+    if (gone.length === group.length) all.abort(gone[0]!.signal.reason);
   };
   const stopWatching = (): void => {
-    for (const { signal } of pushes) signal.removeEventListener("abort", onLeave);
+    for (const { signal } of group) signal.removeEventListener("abort", onLeave);
   };
-  for (const { signal } of pushes) signal.addEventListener("abort", onLeave);
+  for (const { signal } of group) signal.addEventListener("abort", onLeave);
   onLeave();
   return { signal: all.signal, stopWatching, [Symbol.dispose]: stopWatching };
 }

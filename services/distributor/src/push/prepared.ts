@@ -44,19 +44,19 @@ export function pushSizeOf(prepared: readonly Prepared[]): PushSize {
 }
 
 /**
- * Splits an uploaded file's profiles into chunks that are sent one after another.
- * Sending all profiles at once might exceed the size limit for a request to a segment writer.
+ * Splits the content of a large upload into chunks that are sent one after another. All at once
+ * might exceed what a segment writer accepts.
  */
-export function splitIntoChunks(prepared: readonly Prepared[]): Prepared[][] {
-  const chunks: Prepared[][] = [];
+export function splitIntoChunks<T>(items: readonly T[], batchesIn: (item: T) => readonly Batch[]): T[][] {
+  const chunks: T[][] = [];
   let chunkBytes = Infinity;
-  for (const profile of prepared) {
+  for (const item of items) {
     if (chunkBytes >= CHUNK_BYTES) {
       chunks.push([]);
       chunkBytes = 0;
     }
-    chunks.at(-1)!.push(profile);
-    chunkBytes += sum(batchesOf(profile), ({ columns }) => columns.length);
+    chunks.at(-1)!.push(item);
+    chunkBytes += sum(batchesIn(item), ({ columns }) => columns.length);
   }
   return chunks;
 }

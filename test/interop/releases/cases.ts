@@ -1,3 +1,4 @@
+import { commonTypeId } from "@hearth/labels/known-types";
 import type { ChangeEvent, ServiceChanges } from "@hearth/proto/hearth/v1";
 
 import { hasDoubleLoad, type Run } from "./plan.ts";
@@ -47,7 +48,7 @@ export function classify(
   listed: readonly ServiceChanges[],
   profileType: string,
 ): Outcome {
-  const own = listed.find(({ profileTypeId }) => profileTypeId === profileType);
+  const own = listed.find(({ profileTypeId }) => profileTypeId === commonTypeId(profileType));
   const named = own && alarmOf(own)?.finding?.causes[0]?.functionName;
   return {
     kind,

@@ -1,8 +1,8 @@
+import type { TimeSpan } from "@hearth/block";
 import type { SeriesIndex } from "@hearth/labels";
 import type { Intervals, RowColumns, SampleColumns } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 import type { CallTree } from "./call-table.ts";
-import type { Sender } from "./select/neighbors.ts";
 import type { SubsampleChoice } from "./subsample-choice.ts";
 import type { IdLookup } from "./leaf-request.ts";
 
@@ -86,4 +86,10 @@ export interface Selection {
   readonly calls?: IndexedStacks<CallTree>;
   /** The stack traces with their lines and addresses. */
   readonly stacks?: IndexedStacks<Symbols>;
+}
+
+/** The profiles of one type that arrived as the same series. A leaf has one such object for each. */
+export interface Sender {
+  /** Returns its intervals that overlap a span, whether the query selects them or not. */
+  intervalsWithin(span: TimeSpan, signal: AbortSignal): Promise<TimeSpan[]>;
 }

@@ -12,6 +12,7 @@ import { mapAhead, throwIfAborted, type TimeSlicer } from "@hearth/runtime";
 
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { LeafRequest } from "../leaf-request.ts";
+import type { Sender } from "../selection.ts";
 import { deletedRangesOf, visibleRows } from "./select-rows.ts";
 
 /** The number of datasets whose rows are fetched at once. */
@@ -25,12 +26,6 @@ export interface NeighborDeps {
   readonly slicer: Pick<TimeSlicer, "yieldIfDue">;
   /** Receives the error of a dataset that cannot be read, and throws it if the leaf must fail. */
   readonly onError: (source: DatasetSource, error: unknown) => void;
-}
-
-/** The profiles of one type that arrived as the same series. A leaf has one such object for each. */
-export interface Sender {
-  /** Returns its intervals that overlap a span, whether the query selects them or not. */
-  intervalsWithin(span: TimeSpan, signal: AbortSignal): Promise<TimeSpan[]>;
 }
 
 type SelectedRows = Pick<TypedRows, "rows" | "resolutionMs"> & { index: SeriesIndex; selected: Uint32Array };

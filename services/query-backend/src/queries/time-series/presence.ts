@@ -1,7 +1,7 @@
 import type { TimeSpan } from "@hearth/block";
 import { ProfileCounter, SharedProfiles } from "@hearth/profile";
 
-import type { Sender } from "../../leaf/select/neighbors.ts";
+import type { Sender } from "../../leaf/selection.ts";
 import type { ObservedDataset } from "./observations.ts";
 
 /** A pause of up to this share of a profile's interval is only jitter. */

@@ -51,6 +51,7 @@ export {
   selfByOrigin,
   totalsOf,
   TotalsSum,
+  withPart,
 } from "./functions/function-totals.ts";
 export {
   addLineSums,

@@ -61,6 +61,15 @@ export class StringInterner {
   }
 
   /**
+   * Like {@link intern}, but first tries the ID `guess`. That spares the hash table, whose slots are
+   * rarely in the processor's cache.
+   */
+  internWithGuess(bytes: Uint8Array, start: number, end: number, guess: number): number {
+    if (bytes !== this.#source) this.#setSource(bytes);
+    return guess < this.#count && this.#equals(guess, start, end) ? guess : this.intern(bytes, start, end);
+  }
+
+  /**
    * Looks up many strings at once, without adding any.
    *
    * @param wanted - one flag per source string, set to 1 if the string should be looked up.

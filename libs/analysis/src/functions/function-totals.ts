@@ -121,6 +121,18 @@ export class TotalsSum implements FunctionTotals {
   }
 }
 
+/**
+ * Adds the totals of another part of a profile, and may change `known`. Most services come in one
+ * part, which is not copied.
+ */
+export function withPart(known: FunctionTotals | undefined, part: FunctionTotals): FunctionTotals {
+  if (!known) return part;
+  const sum = known instanceof TotalsSum ? known : new TotalsSum();
+  if (sum !== known) sum.add(known);
+  sum.add(part);
+  return sum;
+}
+
 /** Finds the origins in a profile that is read as several trees, examining each function once. */
 export class OriginCache {
   readonly rules: PairRules;

@@ -8,7 +8,7 @@ import {
   ownValues,
   type PairRules,
   totalsOf,
-  TotalsSum,
+  withPart,
 } from "./function-totals.ts";
 import { rememberingParser } from "./split-tree.ts";
 
@@ -30,7 +30,7 @@ export class ServiceSums {
   readonly #query: TotalsQuery;
   readonly #rules: ReadonlyMap<string, PairRules>;
   readonly #parse = rememberingParser();
-  readonly #services = new Map<string, { readonly origins: OriginCache; readonly sum: TotalsSum }>();
+  readonly #services = new Map<string, { readonly origins: OriginCache; readonly sum: FunctionTotals }>();
 
   constructor(query: TotalsQuery) {
     this.#query = query;
@@ -46,8 +46,7 @@ export class ServiceSums {
     const found = cache?.of(tree, this.#parse) ?? findOrigins(tree, this.#query.prefixes, this.#parse);
     const index = indexNodes(tree, found, this.#query.search);
     const totals = totalsOf(index, sumFunctions(index, tree.self));
-    const sum = known?.sum ?? new TotalsSum();
-    sum.add(this.#query.forRanking ? withoutCallees(totals) : totals);
+    const sum = withPart(known?.sum, this.#query.forRanking ? withoutCallees(totals) : totals);
     this.#services.set(service, {
       origins: cache ?? new OriginCache({ guess: found.guess, usesLeaves: index.usesLeaves }),
       sum,

@@ -111,11 +111,11 @@ function measured(
   measure: TopFunctionsOptions["measure"],
 ): readonly { name: string; owner: Origin; value: number | undefined }[] {
   if (measure === "library") return totals.libraries;
-  const own = ownValues(totals);
+  const own = measure === "own" ? ownValues(totals) : undefined;
   return totals.functions.map((row) => ({
     name: row.name,
     owner: row.owner,
-    value: measure === "own" ? own.get(row.name) : row[measure],
+    value: measure === "own" ? own!.get(row.name) : row[measure],
   }));
 }
 
@@ -159,6 +159,7 @@ function addService(rows: Map<string, Row>, name: string, owner: Origin, service
   const isBefore = ({ amount, serviceName }: ServiceAmount): boolean =>
     amount > service.amount || (amount === service.amount && serviceName < service.serviceName);
   const rank = row.services.findLastIndex(isBefore) + 1;
+  if (rank === MAX_SERVICES_PER_FUNCTION) return;
   if (rank === 0) row.owner = owner;
   row.services.splice(rank, 0, service);
   row.services.length = Math.min(row.services.length, MAX_SERVICES_PER_FUNCTION);

@@ -78,11 +78,7 @@ export function findApplication(
 ): Application {
   const { organizations, organizationOf } = measure(tree, totals, members);
   const ranked = rank(organizations);
-  // In a comparison, the older side picks the winner, since a regression often brings in a library.
-  const { parent, baseline } = tree;
-  const older = baseline && measure({ ...tree, self: baseline }, nodeTotals(parent, baseline), members);
-  const winner = older && rank(older.organizations)[0]?.name;
-  const best = ranked.find(({ name }) => name === winner) ?? ranked[0];
+  const best = winnerOf(ranked, tree, members);
   if (!best) return { own: new Set(), frameworks: new Set() };
   const others = ranked.filter((other) => other !== best);
   const above = valuesAbove(tree, totals, organizationOf, best.name);
@@ -102,8 +98,31 @@ export function findApplication(
   };
 }
 
+/** Returns the first of the own organizations that {@link findApplication} finds, for less work. */
+export function likeliestOrganization(
+  tree: WeightedCallTree,
+  totals: Float64Array,
+  members: readonly Member[],
+): string {
+  return winnerOf(rank(measure(tree, totals, members).organizations), tree, members)?.name ?? "";
+}
+
+/** In a comparison, the older side picks the winner, since a regression often brings in a library. */
+function winnerOf(
+  ranked: readonly Ranked[],
+  tree: WeightedCallTree,
+  members: readonly Member[],
+): Ranked | undefined {
+  const { parent, baseline } = tree;
+  const older = baseline && measure({ ...tree, self: baseline }, nodeTotals(parent, baseline), members);
+  const winner = older && rank(older.organizations)[0]?.name;
+  return ranked.find(({ name }) => name === winner) ?? ranked[0];
+}
+
+type Ranked = Organization & { readonly score: number };
+
 /** The sort is stable, so the organization that was named first wins a tie. */
-function rank(organizations: readonly Organization[]): (Organization & { score: number })[] {
+function rank(organizations: readonly Organization[]): Ranked[] {
   return organizations
     .filter(({ value }) => value > 0)
     .map((organization) => ({ ...organization, score: scoreOf(organization) }))
@@ -169,7 +188,7 @@ function measure(
       add(left.callees, left.exit, total);
     }
     if (!organization) return;
-    add(organization.callees, 0, self[node]!);
+    if (self[node] !== 0) add(organization.callees, 0, self[node]!);
     if (left === organization) return;
     const caller = lastMember[above]!;
     if (organization.exit === NONE) {

@@ -6,7 +6,7 @@
 import { splitFile } from "@hearth/symbols";
 
 import { type CallNodes, type WeightedCallTree, nodeTotals } from "../weighted-call-tree.ts";
-import { findApplication } from "./application.ts";
+import { findApplication, likeliestOrganization } from "./application.ts";
 import { codePrefixesOf, commonPrefixes, type PrefixEffect, prefixMatcher } from "./code-prefixes.ts";
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
 import { gopathProjectOf, withoutMajorVersions } from "./go-modules.ts";
@@ -98,17 +98,20 @@ export function findOrigins(
   const functions = describe(sources, { prefixes, program });
   const guess = { prefixes, program, ...chooseRule(tree, totals, functions, program) };
   const guessed = functions.map(guesserOf(guess));
-  const inferred = functions.filter(
-    ({ isUsed, effect }, i) =>
-      isUsed && guess.rule !== "prefixes" && guessed[i] === "own" && effect !== "foreign",
-  );
   return {
     origins: functions.map((each, i) => overriddenOrigin(each, guessed[i]!)),
     parsedNames: functions.map(({ name }) => name),
-    ownCode: {
-      prefixes,
-      inferredPrefixes: commonPrefixes(inferred.map(({ name }) => name)),
-      rule: guess.rule,
+    // The list of all services' functions doesn't ask for this.
+    get ownCode() {
+      const inferred = functions.filter(
+        ({ isUsed, effect }, i) =>
+          isUsed && guess.rule !== "prefixes" && guessed[i] === "own" && effect !== "foreign",
+      );
+      return {
+        prefixes,
+        inferredPrefixes: commonPrefixes(inferred.map(({ name }) => name)),
+        rule: guess.rule,
+      };
     },
     guess,
   };
@@ -279,8 +282,7 @@ function findGopathProject(
     const organization = projects.get(name.package) ?? "";
     return { organization, package: name.package, isPopular: organization !== "" && isPopularLibrary(name) };
   });
-  const [best = ""] = findApplication(tree, totals, members).own;
-  return best;
+  return likeliestOrganization(tree, totals, members);
 }
 
 function describe(

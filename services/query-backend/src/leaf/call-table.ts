@@ -105,10 +105,15 @@ export class CallTable {
     };
   }
 
-  /** Returns a function that translates an index into `strings` to one into the table's. */
+  /**
+   * Returns a function that translates an index into `strings` to one into the table's. The datasets
+   * of a service list their functions in much the same order, so we first try the next entry.
+   */
   #stringsFrom({ bytes, offsets }: StringColumn): (index: number) => number {
     const own = new Uint32Array(offsets.length);
-    return (i) => (own[i] ||= this.#strings.intern(bytes, offsets[i]!, offsets[i + 1]!));
+    let last = 0;
+    return (i) =>
+      (own[i] ||= last = this.#strings.internWithGuess(bytes, offsets[i]!, offsets[i + 1]!, last + 1));
   }
 
   #markAddress(frame: number): void {
@@ -124,9 +129,8 @@ export class CallTable {
 
   #framesOfLines({ strings, functions, lines }: Symbols): Uint32Array {
     const text = this.#stringsFrom(strings);
-    const frames = functions.name.map((name, i) =>
-      this.#frames.intern(text(name), text(functions.filename[i]!)),
-    );
+    const [names, files] = [functions.name.map(text), functions.filename.map(text)];
+    const frames = names.map((name, i) => this.#frames.intern(name, files[i]!));
     return picked(frames, lines.functionIndex);
   }
 

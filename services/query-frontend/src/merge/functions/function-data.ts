@@ -25,6 +25,7 @@ import {
   sumFunctions,
   totalsOf,
   TotalsSum,
+  withPart,
   type WeightedCallTree,
 } from "@hearth/analysis";
 import { stringAt, StringInterner } from "@hearth/symbols";
@@ -117,7 +118,9 @@ export function decodeReduced(
 
 export function* totalsByService(data: FunctionData, prefixes: readonly string[]): Generator<ServiceTotals> {
   if (!("frames" in data)) {
-    yield* sumTotals(data.totals.flat());
+    const reports = data.totals.flat();
+    // With one report, each service can be dropped before the next is decoded.
+    yield* reports.length === 1 ? decodeTotals(reports[0]!) : sumTotals(reports);
     return;
   }
   const { tree, sides } = decodeFrames([data.frames]);
@@ -152,14 +155,11 @@ function totalsIn(index: FunctionIndex): FunctionTotals {
   return totalsOf(index, sumFunctions(index, index.tree.self));
 }
 
-function sumTotals(reports: readonly Uint8Array[]): Map<string, TotalsSum> {
-  const sums = new Map<string, TotalsSum>();
-  for (const report of reports) {
-    for (const [service, totals] of decodeTotals(report)) {
-      if (!sums.has(service)) sums.set(service, new TotalsSum());
-      sums.get(service)!.add(totals);
-    }
-  }
+function sumTotals(reports: readonly Uint8Array[]): Map<string, FunctionTotals> {
+  const sums = new Map<string, FunctionTotals>();
+  for (const report of reports)
+    for (const [service, totals] of decodeTotals(report))
+      sums.set(service, withPart(sums.get(service), totals));
   return sums;
 }
 
@@ -175,7 +175,7 @@ function newNamesIn([a, b]: readonly FunctionTotals[]): Map<string, string> {
   );
 }
 
-function renamedTotals(totals: TotalsSum, newNames: ReadonlyMap<string, string>): TotalsSum {
+function renamedTotals(totals: FunctionTotals, newNames: ReadonlyMap<string, string>): TotalsSum {
   const renamed = (name: string): string => newNames.get(name) ?? name;
   const sum = new TotalsSum();
   sum.add({

@@ -1,6 +1,6 @@
 import type { TimeSpan } from "@hearth/block";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
-import { SENDER_LABELS } from "@hearth/labels/senders";
+import { SENDER_LABELS } from "@hearth/labels/sender-labels";
 
 import { ANALYSIS, CPU, QUERIER } from "../system/aging/ask.ts";
 import type { Question, Send } from "../system/aging/measure.ts";

@@ -1,7 +1,8 @@
 import { stepFor } from "@hearth/analysis";
 import type { Comparison } from "@hearth/findings";
 import { describe, expect, it } from "@jest/globals";
-import { compareNames, languageOf, summarizePrefixes } from "@hearth/reports/text/names";
+import { languageOf } from "@hearth/labels/sender-labels";
+import { compareNames, summarizePrefixes } from "@hearth/reports/text/names";
 import {
   formatBytes,
   formatChange,

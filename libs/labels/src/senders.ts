@@ -1,34 +1,28 @@
 /*
  * The table of the senders that we know, and the rules for recognizing them. A sender is the SDK,
  * agent or tool that made a profile. All other code asks this table instead of comparing names, and
- * docs/reference/senders.md is generated from it. It imports nothing, because the browser loads it
- * too.
+ * docs/reference/senders.md is generated from it.
  */
+import { type LabelValues, namedBy, SDK_NAMES, type SenderNames } from "./sender-labels.ts";
 
-/** `executable` matches the programs that run a language, unless it is compiled to native code. */
-export const LANGUAGES = {
-  go: { title: "Go", executable: undefined },
-  rust: { title: "Rust", executable: undefined },
-  java: { title: "Java", executable: /\bjava/u },
-  nodejs: { title: "Node.js", executable: /\bnode/u },
-  python: { title: "Python", executable: /\b(?:python|uwsgi)/u },
-  ruby: { title: "Ruby", executable: /\bruby/u },
-  php: { title: "PHP", executable: /\bphp/u },
-  dotnet: { title: ".NET", executable: /\bdotnet/u },
-} as const;
+/** Matches the programs that run each language, unless it is compiled to native code. */
+export const EXECUTABLES = {
+  go: undefined,
+  rust: undefined,
+  java: /\bjava/u,
+  nodejs: /\bnode/u,
+  python: /\b(?:python|uwsgi)/u,
+  ruby: /\bruby/u,
+  php: /\bphp/u,
+  dotnet: /\bdotnet/u,
+};
 
-export type Language = keyof typeof LANGUAGES;
+export type Language = keyof typeof EXECUTABLES;
 
-export interface Sender {
+export interface Sender extends SenderNames {
   readonly title: string;
   readonly language?: Language;
-  /** Shown in place of the language, for a sender that profiles all languages. */
-  readonly badge?: string;
 
-  /** Its values of the parameter `spyName`, and of {@link SPY_LABELS}. */
-  readonly spyNames?: readonly string[];
-  /** The name of its OpenTelemetry scope contains this text. */
-  readonly scope?: string;
   /** The field `exporter` of its speedscope files starts with this text. */
   readonly exporter?: string;
   /** Matches a frame that only its files have, in every stack. */
@@ -72,8 +66,7 @@ const TABLE = {
   goSdk: {
     title: "Go SDK",
     language: "go",
-    spyNames: ["gospy"],
-    scope: "pyroscope/go",
+    ...SDK_NAMES.Go,
     stampsEnd: "until",
     roundsLastUntil: true,
     notes: ["Allocations are reported up to the last garbage collection."],
@@ -81,8 +74,7 @@ const TABLE = {
   javaSdk: {
     title: "Java SDK",
     language: "java",
-    spyNames: ["javaspy"],
-    scope: "pyroscope/java",
+    ...SDK_NAMES.Java,
     notes: [
       "With `PYROSCOPE_PROFILER_EVENT=wall`, CPU time includes waiting for a core.",
       "The live heap has only [recent objects](../concepts/profile-types.md#javas-live-heap).",
@@ -91,16 +83,14 @@ const TABLE = {
   nodeSdk: {
     title: "Node.js SDK",
     language: "nodejs",
-    spyNames: ["nodespy"],
-    scope: "pyroscope/node",
+    ...SDK_NAMES["Node.js"],
     stampsEnd: "until",
     notes: ["Some real CPU time is booked on `(idle)`."],
   },
   pythonSdk: {
     title: "Python SDK",
     language: "python",
-    spyNames: ["pyspy"],
-    scope: "pyroscope/python",
+    ...SDK_NAMES.Python,
     prefixesFiles: "relative",
     notes: [
       "CPU time includes waiting for a core, except with [the signal profiler](../getting-started/send-profiles.md#python).",
@@ -109,21 +99,19 @@ const TABLE = {
   rubySdk: {
     title: "Ruby SDK",
     language: "ruby",
-    spyNames: ["rbspy"],
-    scope: "pyroscope/ruby",
+    ...SDK_NAMES.Ruby,
     prefixesFiles: "all",
   },
-  rustSdk: { title: "Rust SDK", language: "rust", spyNames: ["pyroscope-rs"], scope: "pyroscope/rust" },
+  rustSdk: { title: "Rust SDK", language: "rust", ...SDK_NAMES.Rust },
   dotnetSdk: {
     title: ".NET SDK",
     language: "dotnet",
-    spyNames: ["dotnetspy"],
-    scope: "pyroscope/dotnet",
+    ...SDK_NAMES[".NET"],
     otherSign: "`inuse-space` in `sample_type_config`",
     omitsFunctionIds: true,
   },
-  phpAgent: { title: "Pyroscope's old PHP agent", language: "php", spyNames: ["phpspy"] },
-  ebpfAgent: { title: "Pyroscope's old eBPF agent", badge: "eBPF", spyNames: ["ebpfspy"] },
+  phpAgent: { title: "Pyroscope's old PHP agent", language: "php", ...SDK_NAMES.PHP },
+  ebpfAgent: { title: "Pyroscope's old eBPF agent", ...SDK_NAMES.eBPF },
   scriptAgent: { title: "Other agents for scripts", spyNames: ["scripting"], prefixesFiles: "all" },
 
   scraper: {
@@ -221,18 +209,6 @@ const TABLE = {
 
 export const SENDERS: Readonly<Record<keyof typeof TABLE, Sender>> = TABLE;
 
-/** The label under which `/ingest` stores `spyName`. "Spy" is Pyroscope's word for a profiler. */
-export const SPY_LABEL = "pyroscope_spy";
-/** The .NET SDK uses the second spelling. */
-export const SPY_LABELS: readonly string[] = [SPY_LABEL, "spy_name"];
-/** Newer senders may set only the name of their OpenTelemetry scope. */
-const SCOPE_LABELS = ["otel.scope.name", "otel_scope_name"];
-/** The labels in which senders name themselves. */
-export const SENDER_LABELS: readonly string[] = [...SPY_LABELS, ...SCOPE_LABELS];
-
-/** Returns the value of a label, and undefined or an empty string if it is not set. */
-export type LabelValues = (name: string) => string | undefined;
-
 /** Describes how a pprof profile has arrived. */
 export type Arrival =
   | { readonly route: "push" | "scraper" }
@@ -252,12 +228,7 @@ export function senderOfProfile(valueOf: LabelValues, arrival: Arrival): Sender 
 
 /** Recognizes the sender of a series. A spy's name goes before a scope. */
 export function senderOfLabels(valueOf: LabelValues): Sender | undefined {
-  for (const name of SENDER_LABELS) {
-    const value = valueOf(name);
-    const sender = value && (SPY_LABELS.includes(name) ? senderOfSpy(value) : senderOfScope(value));
-    if (sender) return sender;
-  }
-  return undefined;
+  return namedBy(valueOf, ENTRIES)?.[1];
 }
 
 /** Recognizes a sender by the name of its OpenTelemetry scope. */
@@ -296,8 +267,8 @@ function senderOfSpy(name: string): Sender | undefined {
   return find(({ spyNames }) => spyNames?.includes(name) === true);
 }
 
-const ALL_SENDERS = Object.values(SENDERS);
+const ENTRIES = Object.entries(SENDERS);
 
 function find(matches: (sender: Sender) => boolean): Sender | undefined {
-  return ALL_SENDERS.find(matches);
+  return ENTRIES.find(([, sender]) => matches(sender))?.[1];
 }

@@ -35,7 +35,7 @@ const CLEAR_FIT_ERROR = 0.1;
 /** Jitter lets the stated durations of one process add up to a little more than the time that passes. */
 const MAX_SHARE_OF_ONE_PROCESS = 1.25;
 
-/** What the uploads around a period reveal. */
+/** Describes how the uploads around a period repeat. */
 interface Pattern {
   readonly period: number;
   readonly cadence: Cadence | undefined;

@@ -7,7 +7,7 @@ import {
   selectorOf,
   type Filter,
 } from "@hearth/reports/text/filters";
-import { languageOf } from "@hearth/reports/text/names";
+import { languageOf } from "@hearth/labels/sender-labels";
 import {
   CPU_TYPE_ID,
   profileType,

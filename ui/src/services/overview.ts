@@ -1,8 +1,8 @@
 import type { ChangeReport, Outlier, ServiceChanges } from "@hearth/findings";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
 import { commonTypeId } from "@hearth/labels/known-types";
-import { SENDER_LABELS } from "@hearth/labels/senders";
-import { languageOf, shortServiceName } from "@hearth/reports/text/names";
+import { languageOf, SENDER_LABELS } from "@hearth/labels/sender-labels";
+import { shortServiceName } from "@hearth/reports/text/names";
 import {
   CPU_TYPE_ID,
   isEquivalentType,

@@ -1,4 +1,4 @@
-import { SPY_LABELS } from "@hearth/labels/senders";
+import { SPY_LABELS } from "@hearth/labels/sender-labels";
 import { literalPattern } from "@hearth/labels/literal-pattern";
 
 export type Operator = "=" | "!=" | "=~" | "!~";

@@ -1,5 +1,3 @@
-import { LANGUAGES, senderOfLabels, type LabelValues } from "@hearth/labels/senders";
-
 /** The name that is shown for profiles that lack a label. */
 export const NO_VALUE = "(not set)";
 
@@ -20,12 +18,6 @@ export function shortServiceName(serviceName: string): string {
 export function compareNames(a: string, b: string): number {
   const [keyA, keyB] = [sortKey(a), sortKey(b)];
   return keyA < keyB ? -1 : Number(keyA > keyB);
-}
-
-/** Returns the language that a profile's labels reveal, or "" if they don't. */
-export function languageOf(valueOf: LabelValues): string {
-  const { language, badge = "" } = senderOfLabels(valueOf) ?? {};
-  return language ? LANGUAGES[language].title : badge;
 }
 
 /** Names the first two prefixes of packages or paths, without a host such as "github.com/". */

@@ -89,7 +89,7 @@ export function sortTypeIds(ids: Iterable<string>): string[] {
  */
 export function disjointTypeIds(ids: Iterable<string>): string[] {
   const all = new Set(ids);
-  return sortTypeIds(all).filter((id) => !all.has(commonHeapId(id) ?? "none"));
+  return sortTypeIds(all).filter((id) => !all.has(commonHeapId(id) ?? ""));
 }
 
 /** Returns whether two types measure the same thing. For example, SDKs have several IDs for CPU. */

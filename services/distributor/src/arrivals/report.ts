@@ -49,7 +49,7 @@ export interface ArrivalReport {
   history?: PushHistory;
 }
 
-/** What has been done for a request or for any of its retries. */
+/** A request shares this with its retries, so that it is mirrored only once. */
 export interface PushHistory {
   isMirrored: boolean;
 }

@@ -1,6 +1,6 @@
 import type { RecordingFormat } from "@hearth/formats/table";
 import { SESSION_LABEL, type Label } from "@hearth/labels";
-import { SPY_LABEL } from "@hearth/labels/senders";
+import { SPY_LABEL } from "@hearth/labels/sender-labels";
 
 /** A file that was sent to `/ingest` and is not known to be pprof. It may hold many profiles. */
 export interface PushedRecording {

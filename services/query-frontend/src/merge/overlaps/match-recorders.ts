@@ -14,7 +14,8 @@ import {
   NAMESPACE_LABELS,
   POD_LABELS,
 } from "@hearth/labels/identity";
-import { LANGUAGES, SENDER_LABELS, senderOfLabels } from "@hearth/labels/senders";
+import { SENDER_LABELS } from "@hearth/labels/sender-labels";
+import { EXECUTABLES, senderOfLabels } from "@hearth/labels/senders";
 
 /** A group of series from one profiler, with its CPU time and its recorded periods (`runs`). */
 export interface Recorder extends Recording {
@@ -171,9 +172,8 @@ function penaltyOf({ labels }: Recorder, source: Recorder): number {
   const sender = senderOfLabels((name) => source.labels[name]);
   const isOther =
     sender !== undefined &&
-    Object.entries(LANGUAGES).some(
-      ([language, { executable: pattern }]) =>
-        pattern && pattern.test(executable) !== (language === sender.language),
+    Object.entries(EXECUTABLES).some(
+      ([language, pattern]) => pattern && pattern.test(executable) !== (language === sender.language),
     );
   return (
     (isOther ? PENALTIES.otherRuntime : 1) * (source.serviceName === executable ? 1 : PENALTIES.otherName)

@@ -65,7 +65,12 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
       return Promise.resolve(create(InvokeResponseSchema, { reports: [{ report }] }));
     },
   };
-  const corruptBlocks = new CorruptBlocks({ metadata, clock: systemClock, logger: noopLogger });
+  const corruptBlocks = new CorruptBlocks({
+    metadata,
+    openBucket: () => Promise.reject(new Error("no bucket")),
+    clock: systemClock,
+    logger: noopLogger,
+  });
   return new QueryExecutor(
     {
       leafBytes: 64 * 2 ** 20,

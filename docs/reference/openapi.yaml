@@ -1339,7 +1339,8 @@ paths:
                   type: array
                   items:
                     type: string
-                  description: Block IDs.
+                  description: Block IDs. This also needs the role `delete` for all tenants. An intact block is
+                    refused.
       responses:
         "200":
           description: "The request succeeded, and has `Accept: application/json`."
@@ -4787,6 +4788,9 @@ components:
         releasedCount:
           type: integer
           minimum: 0
+        isPending:
+          type: boolean
+          description: Whether the blocks to discard are still being read. Repeat the call to learn the outcome.
     hearth.metastore.v1.TenantDownsampling:
       type: object
       description: Describes a tenant's downsampled data of one resolution.

@@ -659,7 +659,10 @@ paths:
               type: object
               properties:
                 release: { type: array, items: { type: string }, description: Block IDs or `all`. }
-                discard: { type: array, items: { type: string }, description: Block IDs. }
+                discard:
+                  type: array
+                  items: { type: string }
+                  description: Block IDs. This also needs the role `delete` for all tenants. An intact block is refused.
       responses:
         "200":
           description: "The request succeeded, and has `Accept: application/json`."

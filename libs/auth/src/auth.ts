@@ -2,7 +2,13 @@ import type { IncomingHttpHeaders } from "node:http";
 
 import type { Clock } from "@hearth/runtime";
 import type { MetricRegistry } from "@hearth/telemetry";
-import { type Caller, type Identity, authRejectionError, type RequiredRole } from "@hearth/tenancy";
+import {
+  type Caller,
+  type Identity,
+  authRejectionError,
+  type RequiredRole,
+  type RoleReach,
+} from "@hearth/tenancy";
 
 import { Authenticator, type AuthenticatorDeps } from "./authenticator.ts";
 import type { AuditEvent, AuditLog } from "./observation/audit-log.ts";
@@ -57,8 +63,8 @@ export class Auth {
   }
 
   /** @throws {UnauthenticatedError | PermissionDeniedError} unless the caller has the role. */
-  admit(caller: Caller, { action, role }: ProtectedAction): void {
-    const rejection = caller.rejectionFor(role);
+  admit(caller: Caller, { action, role }: ProtectedAction, reach?: RoleReach): void {
+    const rejection = caller.rejectionFor(role, reach);
     if (rejection === undefined) {
       if (caller.identity?.type === "anonymous" && role !== "none")
         this.#metrics.anonymousRequests.inc({ role });

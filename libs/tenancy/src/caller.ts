@@ -2,7 +2,14 @@ import type { IncomingHttpHeaders } from "node:http";
 
 import { UnauthenticatedError } from "@hearth/errors";
 
-import { type AuthRejection, CLUSTER_ROLES, covers, type Identity, type RequiredRole } from "./identity.ts";
+import {
+  type AuthRejection,
+  CLUSTER_ROLES,
+  covers,
+  type Identity,
+  type RequiredRole,
+  type RoleReach,
+} from "./identity.ts";
 import { isDirectAndLocal } from "./local-request.ts";
 import { checkTenantId, DEFAULT_TENANT, noTenant, parseTenants, TENANT_HEADER } from "./tenant-id.ts";
 
@@ -79,16 +86,19 @@ export class Caller {
   }
 
   /** Returns why the caller must be rejected where `role` is required, or undefined to admit it. */
-  rejectionFor(role: RequiredRole): AuthRejection | undefined {
+  rejectionFor(role: RequiredRole, reach: RoleReach = {}): AuthRejection | undefined {
     const { identity } = this;
     if (identity === undefined || role === "none") return undefined;
     if (identity.problem) return { reason: identity.problem, role, identity };
-    const grants = identity.grants.filter(({ roles }) => roles.has(role));
+    const grants = identity.grants.filter(
+      ({ roles, tenants }) => roles.has(role) && (tenants === "all" || !reach.inAllTenants),
+    );
     const named = CLUSTER_ROLES.includes(role) ? [] : this.namedTenants;
     const tenant = named.find((id) => !grants.some((grant) => covers(grant, id)));
     if (grants.length > 0 && tenant === undefined) return undefined;
     if (identity.type === "anonymous") return { reason: "no_credentials", role, identity };
-    if (grants.length === 0 || tenant === undefined) return { reason: "missing_role", role, identity };
+    if (grants.length === 0 || tenant === undefined)
+      return { reason: "missing_role", role, identity, ...reach };
     return { reason: isMember(identity, [tenant]) ? "missing_role" : "wrong_tenant", role, identity, tenant };
   }
 

@@ -16,6 +16,11 @@ export type RequiredRole = Role | "none";
 /** These roles reveal the names of all tenants, so they cannot be limited to some. */
 export const CLUSTER_ROLES: readonly Role[] = ["monitor", "operate"];
 
+/** By default, a caller needs a role only in the tenants that it names. */
+export interface RoleReach {
+  readonly inAllTenants?: true;
+}
+
 /** Gives each of the roles in each of the tenants. */
 export interface Grant {
   readonly tenants: ReadonlySet<string> | "all";
@@ -53,7 +58,7 @@ export function identityName({ type, name, userId }: Pick<Identity, "type" | "na
 /** Reasons are metric labels too, so they must not be renamed. */
 export type AuthRejectionReason = CredentialsProblem | "no_credentials" | "wrong_tenant" | "missing_role";
 
-export interface AuthRejection {
+export interface AuthRejection extends RoleReach {
   readonly reason: AuthRejectionReason;
   readonly role: Role;
   readonly identity: Identity;
@@ -65,7 +70,9 @@ export interface AuthRejection {
  * Returns the error for a rejected request. Authenticated callers get a 403, because Grafana's
  * proxy would turn a 401 into a 400 without the message.
  */
-export function authRejectionError({ reason, role, identity, tenant }: AuthRejection): DomainError {
+export function authRejectionError(rejection: AuthRejection): DomainError {
+  const { reason, role, identity, tenant, inAllTenants } = rejection;
+  const where = inAllTenants ? " in all tenants" : tenant === undefined ? "" : ` in the tenant ${tenant}`;
   const who = `the ${identity.type} ${shorten(identity.name)}`;
   switch (reason) {
     case "no_credentials":
@@ -82,9 +89,7 @@ export function authRejectionError({ reason, role, identity, tenant }: AuthRejec
       return new UnauthenticatedError("the session has ended: sign in again");
     case "wrong_tenant":
     case "missing_role":
-      return new PermissionDeniedError(
-        `${who} does not have the role ${role}${tenant === undefined ? "" : ` in the tenant ${tenant}`}`,
-      );
+      return new PermissionDeniedError(`${who} does not have the role ${role}${where}`);
     default:
       return assertNever(reason);
   }

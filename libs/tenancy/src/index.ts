@@ -8,6 +8,7 @@ export {
   type Identity,
   identityName,
   type RequiredRole,
+  type RoleReach,
   type Role,
   ROLES,
 } from "./identity.ts";

@@ -13,6 +13,7 @@ import { compactionSettingsOf } from "./compaction/config.ts";
 import type { MetastoreSettings } from "./config.ts";
 import { writableBlockFormat, type BlockReaders } from "./leader/block-format.ts";
 import { recoverDeadLetters } from "./leader/dead-letters.ts";
+import { Discards } from "./leader/discards.ts";
 import { JobBroker } from "./leader/job-broker.ts";
 import { BucketOwnership, ownerOnlyReader } from "./leader/ownership/bucket-ownership.ts";
 import { BlockRegistry } from "./leader/proposals/block-registry.ts";
@@ -212,6 +213,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     compactionAdminService({
       reader,
       proposer,
+      discards: new Discards(working, node.tasks),
       settings: { plan, graceMs, retentionMsOf, retentionBytesOf, downsamplingAgesMsOf },
       compactEarly() {
         expectLeader();

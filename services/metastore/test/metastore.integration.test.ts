@@ -106,7 +106,7 @@ describe("a single metastore node", () => {
     await using metastore = await startMetastore({}, registry);
     const transport = transportOf(metastore);
     await createClient(IndexService, transport).addBlocks({ packedBlocks: [packedBlock(first)] });
-    await createClient(CompactionAdminService, transport).releaseBlocks({ blocks: [first], discard: true });
+    await createClient(CompactionAdminService, transport).releaseBlocks({ blocks: [first] });
     const { body: text } = await registry.expose();
     for (const command of ["add_blocks", "record_decisions"]) {
       expect(text).toContain(`fsm_apply_command_duration_seconds_count{command="${command}"} 1`);

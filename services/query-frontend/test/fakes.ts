@@ -170,7 +170,12 @@ export function testFrontend(
   const clock = new TestClock();
   const registry = new MetricRegistry();
   const metrics = queryFrontendMetrics(registry);
-  const corruptBlocks = new CorruptBlocks({ metadata: metastore, clock, logger: noopLogger });
+  const corruptBlocks = new CorruptBlocks({
+    metadata: metastore,
+    openBucket: () => Promise.reject(new Error("no bucket")),
+    clock,
+    logger: noopLogger,
+  });
   const partialResults = new PartialResults(settings.maxPartialResultsBytes);
   const merger = new Merger(settings, { clock, metrics, partialResults, mergeThreads });
   mergers.push(merger);

@@ -1,5 +1,4 @@
 import { inspect } from "node:util";
-import { crc32 } from "node:zlib";
 
 import { isRetryable } from "@hearth/errors";
 import { blockObjectKey, listObjects } from "@hearth/object-store";
@@ -36,7 +35,7 @@ import {
   runObjectRemoval,
 } from "../../../services/compaction-worker/src/run/run-object-removal.ts";
 import type { World } from "../world.ts";
-import { blockObject } from "../../../services/metastore/test/support/block-objects.ts";
+import { blockObject, checksummedObject } from "../../../services/metastore/test/support/block-objects.ts";
 import { mergeObjects, rollUpObjects } from "../merge.ts";
 import { JOB_LOST } from "../../../services/metastore/src/compaction/compaction.ts";
 import { parseBlockKey } from "../../../services/metastore/src/bucket/read-block.ts";
@@ -223,15 +222,7 @@ export class Installation {
   }
 
   async #store(object: BlockObject): Promise<BlockMeta> {
-    // `blockObject` fills the sections with this byte.
-    const datasets = object.meta.datasets.map((dataset) => ({
-      ...dataset,
-      sections: dataset.sections.map((section) => ({
-        ...section,
-        crc: crc32(Buffer.alloc(section.sizeBytes, 0x5a)),
-      })),
-    }));
-    const { key, bytes, meta } = blockObject(object.meta.id, { ...object.meta, datasets });
+    const { key, bytes, meta } = checksummedObject(object.meta.id, object.meta);
     this.#world.trace(
       () =>
         `put ${key} of level ${meta.kind.storedLevel} from ${meta.origin?.sources.join() ?? JSON.stringify([...object.rows])}`,

@@ -3,6 +3,7 @@ import { formatZone } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { may } from "../api/config.ts";
+import { tenantsWith } from "../api/session.ts";
 import { nowMs } from "../browser/clock.ts";
 import { Pane } from "../controls/pane.tsx";
 import { Section } from "../server/section.tsx";
@@ -112,14 +113,16 @@ export function CorruptBlocks({ rebuildCommand }: { readonly rebuildCommand: str
 }
 
 const DISCARD_EFFECT =
-  "This removes the block from the index and deletes its object, including datasets that are still readable. Its profiles are lost, unless its sources still exist, and the warning ends.";
+  "The block is read once more, and kept if it is intact. Otherwise, this removes it from the index and deletes its object, including datasets that are still readable. Its profiles are lost, unless its sources still exist, and the warning ends.";
 
 /** @param block - a block's ID, or `all`. */
 function release(block: string, label: string): VNode {
   return <Action label={label} run={() => postForm("compaction", { release: block })} />;
 }
 
-function discard(block: string): VNode {
+function discard(block: string): VNode | undefined {
+  // Discarding also takes the role `delete` in all tenants, in which case there is no list of them.
+  if (tenantsWith("delete")) return undefined;
   const confirmation = {
     title: `Discard block ${block}?`,
     text: DISCARD_EFFECT,

@@ -12,7 +12,7 @@ import {
   type ServiceRegistration,
   toConnectError,
 } from "@hearth/rpc";
-import type { RequiredRole } from "@hearth/tenancy";
+import type { RequiredRole, RoleReach } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteHandlerMethod } from "fastify";
 
 import { callerOf } from "./callers.ts";
@@ -26,7 +26,7 @@ declare module "fastify" {
     /** Everything that a client-facing listener serves. The list is complete once it listens. */
     readonly declaredRoutes: readonly DeclaredRoute[];
     /** Throws unless the caller has `role`. Routes call this if a request needs an extra role. */
-    readonly requireRole: (reply: FastifyReply, role: RequiredRole) => void;
+    readonly requireRole: (reply: FastifyReply, role: RequiredRole, reach?: RoleReach) => void;
   }
 }
 
@@ -76,9 +76,9 @@ export function enforceRouteRoles(
         declared.push({ method, path, role });
     if (auth && isAudited(role)) route.handler = audited(route.handler, auth);
   });
-  scope.decorate("requireRole", (reply, role) => {
+  scope.decorate("requireRole", (reply, role, reach) => {
     try {
-      auth?.admit(callerOf(reply.request.raw), { action: actionOf(reply.request), role });
+      auth?.admit(callerOf(reply.request.raw), { action: actionOf(reply.request), role }, reach);
     } catch (error) {
       if (error instanceof UnauthenticatedError) void reply.header(...CHALLENGE);
       throw error;

@@ -12,6 +12,7 @@ import {
 import { implement, inProcessTransport } from "@hearth/rpc";
 import { identifyCaller, plainErrorHandler } from "@hearth/server";
 import { noopLogger } from "@hearth/telemetry";
+import { authRejectionError, Caller, type Grant } from "@hearth/tenancy";
 import { fastify, type FastifyInstance } from "fastify";
 
 import { compactionRoutes, type CorruptBlock, registerCorruptBlocksRoute } from "./block-routes.ts";
@@ -25,6 +26,8 @@ describe("the routes of the compaction page", () => {
   /** If set, the fake metastore fails its admin calls with this error. */
   let failure: Error | undefined;
   let quarantined: { block: { block: string } }[];
+  let pendingCount: number;
+  let grants: Grant[];
   let app: FastifyInstance;
 
   beforeAll(async () => {
@@ -35,12 +38,22 @@ describe("the routes of the compaction page", () => {
       },
       releaseBlocks: async ({ blocks, discard }) => {
         if (failure) throw failure;
+        if (pendingCount-- > 0) return create(ReleaseBlocksResponseSchema, { isPending: true });
         (discard ? discarded : released).push(blocks);
         return create(ReleaseBlocksResponseSchema, { releasedCount: 2 });
       },
     });
     app = fastify().setErrorHandler(plainErrorHandler(noopLogger));
     app.addHook("onRequest", async ({ raw }) => void identifyCaller(raw, { multitenancyEnabled: false }));
+    app.decorate("requireRole", (_, role, reach) => {
+      const identify = () => ({ type: "user", name: "ann", sentAs: "cookie", grants }) as const;
+      const request = { headers: { "x-scope-orgid": "acme" }, remoteAddress: undefined };
+      const rejection = new Caller(request, { multitenancyEnabled: true, identify }).rejectionFor(
+        role,
+        reach,
+      );
+      if (rejection) throw authRejectionError(rejection);
+    });
     const index = implement(IndexService, {
       getBlocks: async ({ ids }) =>
         create(GetBlocksResponseSchema, {
@@ -55,6 +68,8 @@ describe("the routes of the compaction page", () => {
     discarded = [];
     quarantined = [];
     failure = undefined;
+    pendingCount = 0;
+    grants = [{ tenants: "all", roles: new Set(["operate", "delete"]) }];
   });
 
   function post(payload: string, headers: Record<string, string> = {}) {
@@ -93,6 +108,25 @@ describe("the routes of the compaction page", () => {
     expect((await post("discard=one&release=all", JSON_TYPE)).statusCode).toBe(200);
     expect({ discarded, released }).toEqual({ discarded: [["one"]], released: [] });
   });
+
+  it("wait until the block to discard has been read", async () => {
+    pendingCount = 3;
+    expect((await post("discard=one", JSON_TYPE)).json()).toEqual({ releasedCount: 2 });
+  });
+
+  it.each([{ tenants: [] }, { tenants: ["acme"] }])(
+    "release, but do not discard, for an operator who may delete only in $tenants",
+    async ({ tenants }) => {
+      grants = [
+        { tenants: "all", roles: new Set(["operate"]) },
+        { tenants: new Set(tenants), roles: new Set(["delete"]) },
+      ];
+      const response = await post("discard=one", JSON_TYPE);
+      expect([response.statusCode, discarded]).toEqual([403, []]);
+      expect(response.body).toContain("does not have the role delete in all tenants");
+      expect((await post("release=one", JSON_TYPE)).statusCode).toBe(200);
+    },
+  );
 
   it("reject an empty form, since an empty list would release all blocks", async () => {
     const response = await post("", JSON_TYPE);

@@ -49,7 +49,11 @@ export function compactionRoutes(leader: Transport): Routes {
           throw new InvalidArgumentError(
             "no block named: set release to a block id or all, or discard to a block id",
           );
-        const response = await admin.releaseBlocks(change, CALL_OPTIONS);
+        // A segment has the profiles of any tenants.
+        if (change.discard) scope.requireRole(reply, "delete", { inAllTenants: true });
+        let response;
+        do response = await admin.releaseBlocks(change, CALL_OPTIONS);
+        while (response.isPending);
         // The redirect is relative, because a proxy may add a path prefix.
         return wantsJson(request)
           ? toJson(ReleaseBlocksResponseSchema, response)

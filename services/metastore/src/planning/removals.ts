@@ -97,12 +97,18 @@ export function planRepair(state: State, ids: readonly string[]): Decision[] {
   return hasSources ? [{ type: "request-rebuild" }] : [];
 }
 
-/** Discards those of the faulty blocks that are registered. Their sources may then come back. */
-export function planDiscards(state: State, ids: readonly string[]): Decision[] {
-  return [...new Set(ids)].flatMap((id): Decision[] => {
-    const ref = state.index.blockRef(id);
-    return ref ? [{ type: "discard-object", ref, cause: "corrupt", replacements: [] }] : [];
-  });
+/** Takes a faulty block out of the index. Its sources may then come back. */
+export function planDiscard(state: State, ref: BlockRef, fault: "corrupt" | "missing"): Decision[] {
+  const repair = planRepair(state, [ref.id]);
+  if (fault === "corrupt" || ref.kind.type === "rollup")
+    return [{ type: "discard-object", ref, cause: "corrupt", replacements: [] }, ...repair];
+  // A missing object may turn up again, intact. So it gets no tombstone, and we protect it from the
+  // sweep for orphans, as a rebuild does for the blocks that it drops.
+  return [
+    { type: "forget-block", block: ref.id },
+    { type: "finish-rebuild", requestCount: 0, lastToken: 0, hasLeftovers: true },
+    ...repair,
+  ];
 }
 
 /** Returns whether an object's profiles were dropped on purpose, in it or in its replacements. */

@@ -26,7 +26,7 @@ import {
 } from "../state/compaction-report.ts";
 import type { Job } from "../compaction/job-table.ts";
 import type { StateReader } from "../state-reader.ts";
-import { planDiscards, planRepair } from "../planning/removals.ts";
+import type { Discards } from "../leader/discards.ts";
 import { planReleases } from "../planning/failed-jobs.ts";
 import { refToWire } from "../compaction/decision-codec.ts";
 
@@ -56,6 +56,7 @@ export function compactionService(deps: {
 export interface CompactionAdminDeps {
   readonly reader: StateReader;
   readonly proposer: CommandProposer;
+  readonly discards: Pick<Discards, "request">;
   readonly settings: ReportSettings;
   /** Briefly makes compaction merge new blocks (segments) sooner. May throw a `NotLeaderError`. */
   readonly compactEarly: () => void;
@@ -72,10 +73,13 @@ export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegist
   return implement(CompactionAdminService, {
     getCompactionReport: (_request, context) =>
       deps.reader.read(context.signal, (state) => reportToWire(compactionReport(state, deps.settings))),
-    releaseBlocks: async (request, context) =>
-      create(ReleaseBlocksResponseSchema, {
-        releasedCount: await releaseBlocks(deps, request, context.signal),
-      }),
+    async releaseBlocks(request, context) {
+      const count = await releaseBlocks(deps, request, context.signal);
+      return create(ReleaseBlocksResponseSchema, {
+        releasedCount: count ?? 0,
+        isPending: count === undefined,
+      });
+    },
     compactEarly() {
       deps.compactEarly();
       return create(CompactEarlyResponseSchema);
@@ -83,11 +87,12 @@ export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegist
   });
 }
 
+/** Returns the number of blocks, or undefined while those to discard are being verified. */
 async function releaseBlocks(
-  { proposer, reader }: CompactionAdminDeps,
+  { discards, proposer, reader }: CompactionAdminDeps,
   { blocks: ids, discard }: ReleaseBlocksRequest,
   signal: AbortSignal,
-): Promise<number> {
+): Promise<number | undefined> {
   if (ids.length > MAX_IDS) {
     throw new InvalidArgumentError(`too many blocks in one request: blocks=${ids.length} limit=${MAX_IDS}`);
   }
@@ -97,14 +102,7 @@ async function releaseBlocks(
   if (discard && ids.length === 0) {
     throw new InvalidArgumentError("blocks: name the blocks to discard, since their data will be deleted");
   }
-  if (discard) {
-    const { drops, repair } = await reader.read(signal, (state) => ({
-      drops: planDiscards(state, ids),
-      repair: planRepair(state, ids),
-    }));
-    await proposer.record([...drops, ...repair], signal);
-    return drops.length;
-  }
+  if (discard) return discards.request(ids, signal);
   const decisions = await reader.read(signal, ({ compaction }) => planReleases(compaction.notes, ids));
   let count = decisions.length;
   // Even an empty command checks that this node leads, and that it owns the bucket.

@@ -16,12 +16,26 @@ export interface BlockObject {
 /** The size of the trailer at the end of a block object. See `docs/internals/block-format.md`. */
 const TRAILER_SIZE_BYTES = 32;
 
+const FILLER = 0x5a;
+
 const { signal } = new AbortController();
 
 /** Builds the bucket object for a block. The same arguments always produce the same object. */
 export function blockObject(id: string, fields: Partial<BlockMeta> = {}): BlockObject {
   const meta = sized(block(id, fields));
   return { key: blockObjectKey(meta), bytes: objectBytes(meta), meta };
+}
+
+/** Like {@link blockObject}, but the checksums of the sections match their filler. */
+export function checksummedObject(id: string, fields: Partial<BlockMeta> = {}): BlockObject {
+  const datasets = block(id, fields).datasets.map((dataset) => ({
+    ...dataset,
+    sections: dataset.sections.map((section) => ({
+      ...section,
+      crc: crc32(Buffer.alloc(section.sizeBytes, FILLER)),
+    })),
+  }));
+  return blockObject(id, { ...fields, datasets });
 }
 
 /**
@@ -32,7 +46,7 @@ export function objectBytes(meta: BlockMeta): Uint8Array {
   const encoded = encodeBlockMeta(meta);
   const metaOffset = bodyBytes(meta);
   const bytes = new Uint8Array(metaOffset + encoded.length + TRAILER_SIZE_BYTES);
-  bytes.fill(0x5a, 0, metaOffset);
+  bytes.fill(FILLER, 0, metaOffset);
   bytes.set(encoded, metaOffset);
   const trailer = new DataView(bytes.buffer, metaOffset + encoded.length);
   trailer.setBigUint64(0, BigInt(metaOffset), true);

@@ -21,7 +21,7 @@ import { rebuildIndex, type RebuildOptions } from "../../src/recovery/rebuild/re
 import { RebuildRun } from "../../src/recovery/rebuild/rebuild-run.ts";
 import type { CommandEnvelope } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
-import { blockObject, putObjects } from "./block-objects.ts";
+import { checksummedObject, putObjects } from "./block-objects.ts";
 import { dataset, ulidAt } from "./blocks.ts";
 import { DeletingState } from "./deleting-state.ts";
 import { mergedBlocks } from "./merged-blocks.ts";
@@ -61,7 +61,7 @@ export class StoredState extends DeletingState {
   }
 
   async store(meta: Partial<BlockMeta> & { readonly id: string }): Promise<BlockMeta> {
-    const object = blockObject(meta.id, meta);
+    const object = checksummedObject(meta.id, meta);
     await putObjects(this.bucket, [object]);
     return object.meta;
   }
@@ -132,15 +132,15 @@ export class StoredState extends DeletingState {
     return registry;
   }
 
-  async rebuild(options: Partial<RebuildOptions> = {}): Promise<RebuildIndexResponse> {
+  /** The parts of a leader that its loops and repairs need. */
+  get deps() {
     const { clock, random, objectStore } = this;
-    const shared = { clock, random, objectStore, metrics, state: () => this.state, proposer: this.#proposer };
-    const deps = {
-      ...shared,
-      registry: new BlockRegistry(shared),
-      term: () => this.#term,
-      logger: noopLogger,
-    };
+    const state = () => this.state;
+    return { clock, random, objectStore, metrics, state, proposer: this.#proposer, logger: noopLogger };
+  }
+
+  async rebuild(options: Partial<RebuildOptions> = {}): Promise<RebuildIndexResponse> {
+    const deps = { ...this.deps, registry: new BlockRegistry(this.deps), term: () => this.#term };
     const run = new RebuildRun(deps, create(RebuildIndexResponseSchema), signal);
     await this.syncDeletions();
     await rebuildIndex(run, { sinceMs: 0, dropsMissing: false, ...options });

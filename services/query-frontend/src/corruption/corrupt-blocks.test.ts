@@ -1,6 +1,10 @@
+import { readFileSync } from "node:fs";
 import { create } from "@bufbuild/protobuf";
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
+import { blockMetaToWire, fetchBlockMeta } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
+import { blockObjectKey } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { type BlockMeta, BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
 import { GetBlocksResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import { HOUR_MS } from "@hearth/runtime/time-units";
@@ -23,9 +27,15 @@ const seen: BlockMeta = { ...whole, datasets: whole.datasets.slice(0, 1) };
 function corruptBlocks(getBlocks = async () => create(GetBlocksResponseSchema, { blocks: [whole] })) {
   const clock = new ManualClock();
   const { logger, events } = memoryLogger("error");
-  const blocks = new CorruptBlocks({ metadata: { getBlocks }, clock, logger });
+  const bucket = new MemoryObjectStore({ clock });
+  const blocks = new CorruptBlocks({
+    metadata: { getBlocks },
+    openBucket: async () => bucket,
+    clock,
+    logger,
+  });
   const meet = (): Promise<void> => blocks.note({ meta: seen, isMissing: false, reason: "bad crc" }, signal);
-  return { blocks, meet, clock, events };
+  return { blocks, meet, clock, events, bucket };
 }
 
 describe("CorruptBlocks", () => {
@@ -71,6 +81,28 @@ describe("CorruptBlocks", () => {
     void blocks.recheckUntil(signal);
     await clock.advance(30_000);
     expect(blocks.list()).toHaveLength(want);
+  });
+
+  it("lists a block until its object is intact, and reads each version of it only once", async () => {
+    const bytes = readFileSync("libs/block/test/golden/merged-v5.bin");
+    const read = async (offset: number, length: number) => bytes.subarray(offset, offset + length);
+    const { meta } = await fetchBlockMeta({ read }, { id: "", sizeBytes: bytes.length }, signal);
+    const wire = blockMetaToWire(meta);
+    const { blocks, clock, bucket } = corruptBlocks(async () =>
+      create(GetBlocksResponseSchema, { blocks: [wire] }),
+    );
+    const listedWith = async (content?: Uint8Array): Promise<number> => {
+      if (content) await bucket.put(blockObjectKey(meta), content, {}, signal);
+      await clock.advance(10_000);
+      return blocks.list().length;
+    };
+    await blocks.note({ meta: wire, isMissing: true, reason: "not found" }, signal);
+    void blocks.recheckUntil(signal);
+    expect(await listedWith()).toBe(1);
+    expect(await listedWith(Uint8Array.from(bytes).fill(7, 0, 8))).toBe(1);
+    const getRange = jest.spyOn(bucket, "getRange");
+    expect([await listedWith(), getRange.mock.calls.length]).toEqual([1, 0]);
+    expect(await listedWith(bytes)).toBe(0);
   });
 
   it("lists the metadata known to the query when the metastore does not respond", async () => {

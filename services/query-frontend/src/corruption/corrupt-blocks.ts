@@ -1,6 +1,9 @@
+import { isDeepStrictEqual } from "node:util";
+import { faultsOfBlock, kindOfLevel } from "@hearth/block";
 import { servicesByTenant } from "@hearth/block/services-by-tenant";
+import { blockObjectKey, type ObjectInfo, type ObjectStore } from "@hearth/object-store";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
-import { type Clock, withTimeLimit } from "@hearth/runtime";
+import { type Clock, mapAhead, withTimeLimit } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import type { MetadataClient } from "../clients.ts";
@@ -19,18 +22,20 @@ export interface CorruptBlock {
 
 export interface CorruptBlocksDeps {
   readonly metadata: Pick<MetadataClient, "getBlocks">;
+  readonly openBucket: () => Promise<Pick<ObjectStore, "getRange" | "head">>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /**
  * How long a corrupt block stays on the list after a query last reported it. After this time, we
- * assume that the block has been restored, has expired or is no longer being queried.
+ * assume that the block is no longer being queried.
  */
 const FORGOTTEN_AFTER_MS = 60 * 60_000;
 /** We track no more blocks than this. Beyond it, something is wrong with the whole bucket. */
 const MAX_BLOCKS = 1_000;
 const RECHECK_MS = 10_000;
+const CONCURRENT_RECHECKS = 4;
 const RECHECK_LIMIT = { ms: 10_000, what: "looking up a corrupt block" };
 
 /**
@@ -40,6 +45,8 @@ const RECHECK_LIMIT = { ms: 10_000, what: "looking up a corrupt block" };
 export class CorruptBlocks {
   readonly #deps: CorruptBlocksDeps;
   readonly #blocks = new Map<string, CorruptBlock>();
+  /** The versions of the objects that we found corrupt. We read one again only if it changes. */
+  readonly #verified = new Map<string, ObjectInfo>();
 
   constructor(deps: CorruptBlocksDeps) {
     this.#deps = deps;
@@ -82,18 +89,34 @@ export class CorruptBlocks {
         this.#blocks.delete(id);
   }
 
-  /** Keeps dropping blocks that have left the metastore's index, as in a repair or a rebuild. */
+  /** Keeps dropping blocks that have left the metastore's index, or whose objects are intact. */
   async recheckUntil(stop: AbortSignal): Promise<void> {
-    const { clock, metadata } = this.#deps;
+    const recheck = async ({ meta }: CorruptBlock): Promise<void> => {
+      const isOver = await this.#isOver(meta, stop).catch(() => false);
+      if (isOver) this.#blocks.delete(meta.id);
+    };
     for (;;) {
-      await clock.sleep(RECHECK_MS, stop);
-      for (const { meta } of this.list()) {
-        const lookUp = (signal: AbortSignal) => metadata.getBlocks({ ids: [meta.id] }, signal);
-        const response = await withTimeLimit(RECHECK_LIMIT, clock, lookUp, stop).catch(() => undefined);
-        if (!response) break;
-        if (response.blocks.length === 0) this.#blocks.delete(meta.id);
-      }
+      await this.#deps.clock.sleep(RECHECK_MS, stop);
+      await Array.fromAsync(mapAhead(this.list(), CONCURRENT_RECHECKS, recheck));
+      for (const id of this.#verified.keys()) if (!this.#blocks.has(id)) this.#verified.delete(id);
     }
+  }
+
+  async #isOver(meta: BlockMeta, stop: AbortSignal): Promise<boolean> {
+    const { clock, metadata, openBucket } = this.#deps;
+    const { id, shard } = meta;
+    const lookUp = (signal: AbortSignal) => metadata.getBlocks({ ids: [id] }, signal);
+    const { blocks } = await withTimeLimit(RECHECK_LIMIT, clock, lookUp, stop);
+    if (blocks.length === 0) return true;
+    const bucket = await openBucket();
+    const tenant = meta.stringTable[meta.tenant] ?? "";
+    const key = blockObjectKey({ id, shard, tenant, kind: kindOfLevel(meta.level) });
+    const version = await bucket.head(key, stop);
+    if (isDeepStrictEqual(version, this.#verified.get(id))) return false;
+    const read = (offset: number, length: number) => bucket.getRange(key, { offset, length }, stop);
+    const [fault] = await faultsOfBlock({ read }, { id, sizeBytes: Number(meta.sizeBytes) }, stop);
+    if (fault?.kind === "corrupt") this.#verified.set(id, version);
+    return fault === undefined;
   }
 
   async #wholeMeta(meta: BlockMeta, signal: AbortSignal): Promise<BlockMeta> {

@@ -9,7 +9,12 @@ import { CorruptBlocks } from "./corrupt-blocks.ts";
 
 it("lists no corrupt blocks of a deleted tenant", async () => {
   const metadata = { getBlocks: async () => create(GetBlocksResponseSchema) };
-  const blocks = new CorruptBlocks({ metadata, clock: new ManualClock(), logger: noopLogger });
+  const blocks = new CorruptBlocks({
+    metadata,
+    openBucket: () => Promise.reject(new Error("no bucket")),
+    clock: new ManualClock(),
+    logger: noopLogger,
+  });
   for (const id of ["acme", "other"]) {
     const meta = create(BlockMetaSchema, { id, stringTable: ["", id], datasets: [{ tenant: 1 }] });
     await blocks.note({ meta, isMissing: true, reason: "" }, new AbortController().signal);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { HOUR_MS } from "@hearth/runtime/time-units";
-import { planDiscards } from "../../planning/removals.ts";
+import { planDiscard } from "../../planning/removals.ts";
 import { dataset, ulidAt } from "../../../test/support/blocks.ts";
 import { dropsOf } from "../../../test/support/planned-commands.ts";
 import { idsOf, StoredState } from "../../../test/support/stored-state.ts";
@@ -65,7 +65,7 @@ describe.each(["lose", "zero", "quarantine"] as const)(
       await run.lose(sources[0]);
       await run.rebuild();
       expect(run.ids).toEqual(idsOf([own, other]));
-      run.record(planDiscards(run.state, [own.id]));
+      run.record(planDiscard(run.state, own, harm === "lose" ? "missing" : "corrupt"));
       await run.rebuild();
       expect(rowCounts()).toEqual([1, 2]);
     });

@@ -1,7 +1,8 @@
-import type { RollupPeriod } from "@hearth/block";
+import { contentDigestOf, digestOfPeriod, type RollupPeriod } from "@hearth/block";
 import { coversLabels, compileDeletion, deletedRanges, type CompiledDeletion } from "@hearth/block/deletions";
 import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 
+import { mergedDigest } from "../../libs/block/src/content-digest.ts";
 import { mergedBlockId, mergedLineage } from "../../libs/block/src/merge/output-identity.ts";
 import { planMerge } from "../../libs/block/src/merge/plan-merge.ts";
 import type { CompactionJob } from "../../services/compaction-worker/src/jobs/job.ts";
@@ -66,12 +67,11 @@ export function mergeObjects(
     const { shard, kind, sources } = plan;
     const datasets = [datasetOf(tenant, rows, maker)];
     const id = mergedBlockId({ sources, tenant, kind, datasets, deletionsApplied: upTo, token });
+    const metas = parts.map(({ meta }) => meta);
+    const hasOtherRows = kind.type === "downsampled" || deletedRows.has(tenant);
     const origin = {
       sources,
-      lineage: mergedLineage(
-        parts.map(({ meta }) => meta),
-        token,
-      ),
+      lineage: { ...mergedLineage(metas, token), digest: mergedDigest(metas, { id, tenant, hasOtherRows }) },
       outputCount: merged.length,
       ...(upTo > 0 && { deletionsApplied: upTo }),
       ...(isRewrite && { isRewrite }),
@@ -103,9 +103,13 @@ export function rollUpObjects(
   const shard = Math.min(...sources.map(({ meta }) => meta.shard));
   const entropy = Uint8Array.from({ length: 10 }, () => streams.pastDays.integer(0, 255));
   const id = ulidFrom(Math.max(...sources.map(({ meta }) => ulidTimeMs(meta.id))), entropy);
+  const digests = sources.map(({ meta }) => contentDigestOf(meta, tenant));
   const rollup: BlockObject = {
     type: "block",
-    meta: metaOf({ id, tenant, shard, kind: period.kind }, [datasetOf(tenant, rows)]),
+    meta: {
+      ...metaOf({ id, tenant, shard, kind: period.kind }, [datasetOf(tenant, rows)]),
+      sourceDigest: digestOfPeriod(digests, period),
+    },
     rows: new Map([[tenant, rows]]),
     segments: new Set(),
     isPoisoned: false,

@@ -34,6 +34,25 @@ export const OPERATION_BUGS: readonly PlantedBug[] = [
     "tenants?.includes(tenant) ?? true",
     "true",
   ),
+  bug("rebuild: valid rollups are dropped", `${REBUILD}/finish-index.ts`, "!run.hasUnreadable", "false"),
+  bug(
+    "rebuild: outdated rollups are kept",
+    `${REBUILD}/restore-rollups.ts`,
+    "digestOfPeriod(digests, period) !== rollup.sourceDigest",
+    "false",
+  ),
+  bug(
+    "rebuild: expired blocks come back",
+    `${REBUILD}/finish-index.ts`,
+    "while (found.length > 0)",
+    "while (false)",
+  ),
+  bug(
+    "rebuild: a typo or a wrong clock expires blocks",
+    `${LEADER}/retention/cutoffs.ts`,
+    "periodMs: Math.min(cutoffMs, ",
+    "periodMs: Math.max(cutoffMs, ",
+  ),
   bug(
     "restore: a second merge reuses the ID of the first",
     "libs/block/src/merge/output-identity.ts",

@@ -65,6 +65,8 @@ export const MUST_BE_SEEN = {
   "rollup left for a deletion": 50,
   "query used a rollup": 300,
   "rollup checked among mishaps": 200,
+  "rollup kept through a rebuild": 20,
+  "expired block met by a rebuild": 10,
   "stale decision skipped": 50,
   "objects kept for a faulty block": 50,
   "rebuild would meet an abandoned output": 200,

@@ -28,6 +28,8 @@ export interface BlockMeta {
   readonly datasets: readonly DatasetMeta[];
   /** The merge that produced this block. Absent for segments, and in the metastore's index. */
   readonly origin?: BlockOrigin;
+  /** A rollup's object has the `digestOfPeriod` of the blocks from which it was built. */
+  readonly sourceDigest?: number;
 }
 
 /** Describes the merge that produced a block. */
@@ -58,6 +60,8 @@ export interface Lineage {
   readonly oldestMs: number;
   /** The fencing token of the job that wrote the block. A later job has a higher one. */
   readonly token: number;
+  /** Sums up which segments have profiles in which hours. See `content-digest.ts`. */
+  readonly digest?: string;
 }
 
 /** The profiles of one tenant and service in a block. */

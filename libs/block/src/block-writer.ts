@@ -214,8 +214,8 @@ export class BlockWriter {
   }
 
   /** Completes the block. At least one dataset must have been written. */
-  finish(id: string, origin?: BlockOrigin): BlockMeta {
-    const meta = this.#meta(id, origin);
+  finish(id: string, origin?: BlockOrigin, sourceDigest?: number): BlockMeta {
+    const meta = this.#meta(id, origin, sourceDigest);
     const encoded = encodeBlockMeta(meta);
     const trailer = {
       metaOffset: this.#sizeBytes,
@@ -275,7 +275,7 @@ export class BlockWriter {
    * Builds the block's metadata. The metadata records the total size of the block, but that size
    * includes the encoded metadata itself, so we repeat until the size stops changing.
    */
-  #meta(id: string, origin: BlockOrigin | undefined): BlockMeta {
+  #meta(id: string, origin: BlockOrigin | undefined, sourceDigest: number | undefined): BlockMeta {
     const { oldest, newest } = BLOCK_FORMATS;
     const draft: BlockMeta = {
       ...this.#identity,
@@ -286,6 +286,7 @@ export class BlockWriter {
       sizeBytes: 0,
       datasets: this.#datasets,
       ...(origin && { origin }),
+      ...(sourceDigest !== undefined && { sourceDigest }),
     };
     // The datasets don't depend on the size, and encoding them takes nearly all the time.
     const head = { ...draft, datasets: [] };

@@ -42,8 +42,8 @@ function fetchFrom(bytes: Uint8Array, maxMetaBytes = MAX_META_BYTES) {
 
 describe("fetchBlockMeta", () => {
   it.each([
-    { name: "reads a block with few datasets in one request", serviceCount: 1, readCount: 1 },
-    { name: "reads only the metadata in a second request if it is long", serviceCount: 60, readCount: 2 },
+    { name: "reads a block of 100 services in one request", serviceCount: 100, readCount: 1 },
+    { name: "reads only the metadata in a second request if it is long", serviceCount: 800, readCount: 2 },
   ])("$name", async ({ serviceCount, readCount }) => {
     const { bytes, meta } = blockOf(serviceCount);
     const reader = readerOf(bytes);
@@ -54,8 +54,8 @@ describe("fetchBlockMeta", () => {
     );
     expect(fetched.meta).toEqual(meta);
     expect(reader.reads).toHaveLength(readCount);
-    expect(reader.reads[0]!.length).toBe(Math.min(4096, bytes.length));
-    expect(reader.reads[1]?.length ?? fetched.metaSizeBytes).toBe(fetched.metaSizeBytes);
+    expect(reader.reads[0]!.length).toBe(Math.min(65_536, bytes.length));
+    expect(reader.reads[1]?.length ?? fetched.metaBytes.length).toBe(fetched.metaBytes.length);
   });
 
   const { bytes } = blockOf(1);

@@ -8,18 +8,18 @@ import { expectKnownFormat } from "./format-versions.ts";
 
 /**
  * The number of bytes to fetch from the end of a block in the first request. This is enough for the
- * trailer and, in most blocks, all of the metadata.
+ * trailer and the metadata of about a hundred services. A second request would take far longer.
  */
-const TAIL_BYTES = 4096;
+const TAIL_BYTES = 64 * 1024;
 
 export interface FetchedBlockMeta {
   readonly meta: BlockMeta;
-  /** Size of the encoded metadata. */
-  readonly metaSizeBytes: number;
+  /** The encoded metadata. It may be a view of a larger buffer. */
+  readonly metaBytes: Uint8Array;
 }
 
 /**
- * Fetches a block's metadata without downloading the whole block. It reads the last 4 KiB, and
+ * Fetches a block's metadata without downloading the whole block. It reads the last 64 KiB, and
  * makes a second request only if the metadata does not fit in that range. Errors from `reader` are
  * propagated unchanged.
  *
@@ -52,7 +52,7 @@ export async function fetchBlockMeta(
   if (bytes.length !== metaSizeBytes || crc32(bytes) !== metaCrc) {
     throw new DataLossError("block: metadata is corrupt");
   }
-  return { meta: decodeBlockMeta(bytes), metaSizeBytes };
+  return { meta: decodeBlockMeta(bytes), metaBytes: bytes };
 }
 
 function checkExtent(

@@ -104,3 +104,4 @@ export { rowsCostMs, samplesCostMs, SAMPLING_INTERVALS } from "./read-cost.ts";
 export { DURATION_BUCKET_MS, typedRows } from "./sums/summed-rows.ts";
 export { seedOf } from "./subsamples/retained-samples.ts";
 export { mayInferDurations, mayOverlap, selectedKinds, type SelectedKinds } from "./reach.ts";
+export { contentDigestOf, digestOfPeriod } from "./content-digest.ts";

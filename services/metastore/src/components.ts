@@ -139,7 +139,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     recordDeletions: (signal): Promise<void> => deletions.updateRecords(signal),
     onRegistered: (blocks) => node.placement && observeSegments(node.placement, blocks, clock.monotonicMs()),
   });
-  const working = { ...shared, objectStore, random, logger, proposer, registry, state };
+  const working = { ...shared, objectStore, random, logger, proposer, registry, state, cutoffs };
   const deletions: DeletionRegistry = new DeletionRegistry({
     ...working,
     reader: queryReader,

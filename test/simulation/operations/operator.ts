@@ -22,6 +22,7 @@ import { Installation } from "./installation.ts";
 import { type MetastoreSettings, metastoreSettings } from "../../../services/metastore/src/config.ts";
 import { POD_LABEL, isCovered, podName, rowAt } from "../rows.ts";
 import { type Periods, ProfileBook } from "./profile-book.ts";
+import { startRebuildCheck } from "./rebuild-checks.ts";
 import type { Sight } from "../seen.ts";
 import type { World } from "../world.ts";
 import { missingBlocks } from "../../../services/metastore/src/bucket/find-objects.ts";
@@ -163,11 +164,15 @@ class Operator {
       if (this.#dice.chance(0.05)) this.#copy();
     });
     this.#book.checkStored(await this.#site.storedBlocks(), this.#site.clock.trueMs);
-    const { contents, server } = this.#site;
-    for (const { cause } of server.state.compaction.tombstones.all()) {
+    for (const { cause } of this.#site.server.state.compaction.tombstones.all()) {
       if (cause === "corrupt") this.#world.seen.note("corrupt block replaced");
       if (cause === "partial") this.#world.seen.note("segment came back for some tenants");
     }
+    this.#checkRollups();
+  }
+
+  #checkRollups(): void {
+    const { contents, server } = this.#site;
     for (const tenant of this.#settings.rollupMinBytes > 0 ? TENANTS : [])
       if (startRollupCheck(server.state, tenant, (id) => contents.get(id)!)())
         this.#note("rollup checked among mishaps");
@@ -208,6 +213,9 @@ class Operator {
     const index = dice.pick(["kept", "kept", "older", "older", "lost"] as const);
     const anyCopy = (): number => Math.max(0, this.#bucketCopies.length - dice.pick([1, 1, 2, 5]));
     const tombstoned = Array.from(site.server.state.compaction.tombstones.all(), ({ id }) => id);
+    const isRight = site.clock.aheadMs === 0 && this.#periods === this.#meant;
+    const expiredBeforeMs = isRight ? site.server.cutoffs.beforeMs("retention_period") : 0;
+    let checkRebuild: (() => void) | undefined = startRebuildCheck(site, this.#world, expiredBeforeMs);
     await site.server.stop();
     let files = index === "lost" ? NO_FILES : site.server.files();
     if (index === "lost") this.#note("index lost");
@@ -219,6 +227,7 @@ class Operator {
     if (index === "kept" || dice.chance(0.5)) {
       const copy = anyCopy();
       this.#note("bucket replaced with an older copy", copy);
+      checkRebuild = undefined;
       // The operator has stopped all processes.
       site.lateOutputs.length = 0;
       site.bucket.replaceWith(this.#bucketCopies[copy]!);
@@ -230,6 +239,8 @@ class Operator {
     await site.start(this.#settings, files);
     // The operator may take hours to get to the rebuild, while compaction is already running.
     for (let hours = dice.pick([0, 0, 4]); hours > 0; hours--) {
+      // An older index goes its own way meanwhile.
+      if (index !== "lost") checkRebuild = undefined;
       await this.#pass(HOUR_MS);
       await this.#compact();
     }
@@ -252,6 +263,8 @@ class Operator {
     if (tombstoned.some((id) => state.index.has(id))) this.#note("compacted block came back");
     if ([...state.deletions.table.inForce()].some(({ closedMs }) => closedMs !== undefined))
       this.#note("ended deletion resumed");
+    checkRebuild?.();
+    this.#checkRollups();
     await this.#checkVisible();
   }
 

@@ -4,7 +4,7 @@ import { UnavailableError } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
 import type { Transport } from "@connectrpc/connect";
 import { inProcessTransport } from "@hearth/rpc";
-import type { AgeLimits } from "../../../services/metastore/src/leader/retention/cutoffs.ts";
+import type { AgeLimits, Cutoffs } from "../../../services/metastore/src/leader/retention/cutoffs.ts";
 import type { MetastoreSettings } from "../../../services/metastore/src/config.ts";
 import type { MetastoreState } from "../../../services/metastore/src/state/metastore-state.ts";
 import { MetastoreStateMachine } from "../../../services/metastore/src/state/metastore-state-machine.ts";
@@ -36,6 +36,7 @@ const metrics = metastoreMetrics(new MetricRegistry());
 /** The real components and loops of a metastore, on a log that applies each command at once. */
 export class Server {
   readonly transport: Transport;
+  readonly cutoffs: Cutoffs;
   /** The server crashes when it has applied this many more commands. */
   commandsLeft = Infinity;
   readonly #stateMachine = new MetastoreStateMachine();
@@ -63,6 +64,7 @@ export class Server {
     };
     const parts = createComponents(node as unknown as OpenNode, settings);
     this.transport = inProcessTransport(parts.services, []);
+    this.cutoffs = parts.cutoffs;
     const { catchUp, ownership } = parts;
     const mayCleanUp = async (signal: AbortSignal) => (await ownership.confirm(signal)) && catchUp.hasBlocks;
     startLeaderLoops(

@@ -27,6 +27,7 @@ export async function operateWithSizeLimit(world: World): Promise<void> {
   for (let step = 0; step < 6; step++) {
     if (dice.chance(0.3)) await run.restart();
     await run.step(dice.chance(0.8) ? 1 : 0, "fits");
+    if (dice.chance(0.3)) await run.loseIndex();
   }
   const mishap = dice.pick(["size mistyped", "tenant flooded"] as const);
   world.seen.note(mishap);
@@ -60,6 +61,19 @@ class LimitedServer {
   async restart(): Promise<void> {
     await this.site.server.stop();
     await this.site.start(SETTINGS, this.site.server.files());
+  }
+
+  /** The objects of the blocks that have just expired are still there (rule P16). */
+  async loseIndex(): Promise<void> {
+    const ids = (): string =>
+      this.#blocks()
+        .map(({ id }) => id)
+        .join();
+    const before = ids();
+    await this.site.server.stop();
+    await this.site.start(SETTINGS, NO_FILES);
+    await this.site.rebuild(false);
+    if (ids() !== before) throw new Violation("P16", `a rebuild has turned ${before} into ${ids()}`);
   }
 
   /** Pushes and compacts rows, and then checks what one round of the leader's cleanup removes. */

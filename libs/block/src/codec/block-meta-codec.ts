@@ -88,6 +88,7 @@ export function blockMetaToWire(meta: BlockMeta): WireBlockMeta {
     datasets: meta.datasets.map((dataset) => datasetToWire(dataset, strings)),
     stringTable: strings.list,
     ...(meta.origin && { origin: originToWire(meta.origin) }),
+    ...(meta.sourceDigest !== undefined && { sourceDigest: BigInt(meta.sourceDigest) }),
   };
 }
 
@@ -117,6 +118,7 @@ export function blockMetaFromWire(wire: WireBlockMeta): BlockMeta {
     sizeBytes: toNumber(wire.sizeBytes),
     datasets: wire.datasets.map((dataset) => datasetFromWire(dataset, text)),
     ...(wire.origin && { origin: originFromWire(wire.origin) }),
+    ...(wire.sourceDigest !== undefined && { sourceDigest: toNumber(wire.sourceDigest) }),
   };
 }
 
@@ -139,6 +141,7 @@ function originToWire({
         segments: lineage.segments,
         oldestMs: BigInt(lineage.oldestMs),
         token: BigInt(lineage.token),
+        digest: lineage.digest ?? "",
       },
     }),
   };
@@ -161,6 +164,7 @@ function originFromWire({
         segments: lineage.segments,
         oldestMs: toNumber(lineage.oldestMs),
         token: toNumber(lineage.token),
+        ...(lineage.digest !== "" && { digest: lineage.digest }),
       },
     }),
   };

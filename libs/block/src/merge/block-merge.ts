@@ -7,6 +7,7 @@ import { type BlockMeta, type DatasetMeta, isUnmerged, type SectionKind } from "
 import { BlockWriter, type OpenDataset } from "../block-writer.ts";
 import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts";
 import { decodeDataset, SourceDatasetReads, SourceReader } from "./source-reader.ts";
+import { mergedDigest } from "../content-digest.ts";
 import { fetchBlockMeta } from "../fetch-block-meta.ts";
 import { BLOCK_FORMATS } from "../format-versions.ts";
 import type { ByteSink } from "../byte-sink.ts";
@@ -245,12 +246,14 @@ export class BlockMerge<Sink extends ByteSink> {
     const own = [...this.#sources.values()].filter(({ datasets }) =>
       datasets.some((one) => one.tenant === tenant),
     );
+    const hasOtherRows = kind.type === "downsampled" || this.#deletedRows.has(tenant);
+    const digest = mergedDigest(own, { id, tenant, hasOtherRows });
     const origin = {
       sources,
       outputCount,
       ...(deletionsApplied > 0 && { deletionsApplied }),
       ...(isRewrite && { isRewrite }),
-      ...(token !== undefined && { lineage: mergedLineage(own, token) }),
+      ...(token !== undefined && { lineage: { ...mergedLineage(own, token), ...(digest && { digest }) } }),
     };
     return { meta: writer.finish(id, origin), sink };
   }

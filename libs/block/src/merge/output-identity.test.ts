@@ -1,9 +1,18 @@
 import { describe, expect, it } from "@jest/globals";
 import { ulidTimeMs } from "@hearth/runtime";
+import { rollupOf } from "../../test/support/downsampled.ts";
 import { goldenRows } from "../../test/support/golden-rows.ts";
 import { blockId, never, segmentOf, sourceOf, type StoredBlock } from "../../test/support/merge-fixture.ts";
 import { readBlockMeta } from "../../test/support/read-block-meta.ts";
-import { MemoryPartSink, mergeBlocks, SegmentSet } from "../index.ts";
+import {
+  contentDigestOf,
+  digestOfPeriod,
+  ROLLUP_KINDS,
+  rollupPeriodOf,
+  MemoryPartSink,
+  mergeBlocks,
+  SegmentSet,
+} from "../index.ts";
 
 function segment(number: number, ...tenants: string[]): StoredBlock {
   const row = { ...goldenRows["acme"]![0]!, id: number };
@@ -28,7 +37,8 @@ const stored = (blocks: StoredBlock[]) => blocks.map(({ bytes }) => readBlockMet
 
 function lineage(blocks: StoredBlock[], token: number) {
   const ids = blocks.map(({ meta }) => meta.id);
-  return { segments: SegmentSet.of(ids).toString(), oldestMs: ulidTimeMs(ids[0]!), token };
+  const digest = expect.any(String);
+  return { segments: SegmentSet.of(ids).toString(), oldestMs: ulidTimeMs(ids[0]!), token, digest };
 }
 
 describe("the lineage of a merged block", () => {
@@ -38,6 +48,16 @@ describe("the lineage of a merged block", () => {
     const first = await merge([a, b], 1);
     expect(stored(first)).toEqual([lineage([a, b], 1), lineage([b], 1)]);
     expect(stored(await merge([first[0]!, ...(await merge([c], 2))], 3))).toEqual([lineage([a, b, c], 3)]);
+  });
+
+  it("gives a period the digest that its rollup records, through further merges", async () => {
+    const first = (await merge([a, c], 1))[0]!;
+    const period = rollupPeriodOf(ROLLUP_KINDS[2]!, first.meta.minTimeMs)!;
+    const digestOf = ({ bytes }: StoredBlock) =>
+      digestOfPeriod([contentDigestOf(readBlockMeta(bytes), "acme")], period);
+    const { sourceDigest } = readBlockMeta((await rollupOf([first], period))!.bytes);
+    expect(digestOf((await merge([first], 2))[0]!)).toBe(sourceDigest);
+    expect(digestOf((await merge([first, (await merge([b], 3))[0]!], 4))[0]!)).not.toBe(sourceDigest);
   });
 
   it("counts a source without a lineage as a segment", async () => {

@@ -1,7 +1,7 @@
 import { heap, WORD } from "@hearth/columns";
 import { labelValue } from "@hearth/labels";
 import { DurationInferrer, Intervals } from "@hearth/profile";
-import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
+import { mapAhead, ulidFrom, ulidTimeMs } from "@hearth/runtime";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { SymbolsBuilder } from "@hearth/symbols";
 
@@ -11,8 +11,10 @@ import { BlockWriter } from "../block-writer.ts";
 import type { ByteSink } from "../byte-sink.ts";
 import type { DatasetCounts } from "../codec/dataset-payload.ts";
 import type { EncodedSection } from "../codec/section-codec.ts";
+import { contentDigestOf, digestOfPeriod } from "../content-digest.ts";
 import { depthFirst } from "../depth-first.ts";
 import { DuplicateFilter } from "../duplicate-filter.ts";
+import { fetchBlockMeta } from "../fetch-block-meta.ts";
 import { namesProblem } from "../indexed-labels.ts";
 import type { MergedBlock, MergeSource } from "../merge/block-merge.ts";
 import { encodeSeriesSection } from "../sections/series-section.ts";
@@ -83,7 +85,27 @@ export async function rollUp<Sink extends ByteSink>(
   if (writer.datasets.length === 0 || writer.datasets.some(namesProblem)) return undefined;
   const timeMs = Math.max(...sources.map(({ meta }) => ulidTimeMs(meta.id)));
   // The block lists no sources (`origin`), or it would be mistaken for their replacement.
-  return { meta: writer.finish(ulidFrom(timeMs, input.entropy)), sink };
+  const id = ulidFrom(timeMs, input.entropy);
+  return { meta: writer.finish(id, undefined, await fetchSourceDigest(input, signal)), sink };
+}
+
+const CONCURRENT_META_READS = 16;
+
+/**
+ * The index lacks the digests of blocks, so we read them from the objects. If that fails, the rollup
+ * is as good for queries, but a rebuild of the index will not keep it.
+ */
+async function fetchSourceDigest(
+  { sources, period }: Pick<RollupInput<ByteSink>, "sources" | "period">,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const digestOf = async ({ meta, reader }: MergeSource): Promise<string> =>
+    contentDigestOf((await fetchBlockMeta(reader, meta, signal)).meta, meta.tenant);
+  const digests = Array.fromAsync(mapAhead(sources, CONCURRENT_META_READS, digestOf));
+  return digests.then(
+    (all) => digestOfPeriod(all, period),
+    () => undefined,
+  );
 }
 
 /**

@@ -1,3 +1,4 @@
 export { buildMergedSegment } from "./merged-segment.ts";
 export { readBlockMeta } from "./read-block-meta.ts";
 export { mergedLineage } from "../../src/merge/output-identity.ts";
+export { mergedDigest } from "../../src/content-digest.ts";

@@ -107,7 +107,7 @@ export interface ReadBlock {
   readonly type: "read";
   readonly key: string;
   readonly meta: BlockMeta;
-  readonly metaSizeBytes: number;
+  readonly metaBytes: Uint8Array;
 }
 
 export type ReadOutcome =
@@ -139,10 +139,10 @@ export async function readBlock(
   const object = { id: key, sizeBytes, maxMetaBytes: MAX_META_BYTES };
   try {
     const fetch = () => fetchBlockMeta(reader, object, signal);
-    const { meta, metaSizeBytes } = await retry(fetch, OBJECT_RETRIES, deps, signal);
+    const { meta, metaBytes } = await retry(fetch, OBJECT_RETRIES, deps, signal);
     const rejection = metaRejection({ keyParts, sizeBytes }, meta);
     if (rejection) return rejected({ key, ...rejection });
-    return { type: "read", key, meta, metaSizeBytes };
+    return { type: "read", key, meta, metaBytes };
   } catch (error) {
     throwIfAborted(signal);
     if (error instanceof ObjectNotFoundError) return { type: "gone" };

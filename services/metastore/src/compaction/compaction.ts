@@ -270,6 +270,8 @@ export class Compaction {
         return undefined;
       case "add-rollup-job":
         return this.#addRollupJob(decision);
+      case "restore-rollup":
+        return this.#restoreRollup(decision, now);
       case "end-deletion":
         return this.#deletions.end(decision.number, now);
       case "lower-watermarks":
@@ -327,6 +329,24 @@ export class Compaction {
       sizeBytes,
       ...output,
     });
+    return undefined;
+  }
+
+  #restoreRollup(
+    { rollup, sourceCount }: Decision & { type: "restore-rollup" },
+    now: Now,
+  ): string | undefined {
+    const { id, tenant } = rollup;
+    const period = rollupPeriodOf(rollup.kind, rollup.minTimeMs);
+    if (!period || !this.tombstones.isPresent(id) || this.jobs.ofBlock(id)) return "it is being removed";
+    if (this.rollups.isServed(tenant, period)) return "the period has a rollup";
+    // No job completes during a rebuild, so a change since the leader's check would show here.
+    const sources = [...rollupSources(this.#index, tenant, period)];
+    const isSame = sources.length === sourceCount && sources.every((source) => this.canRollUp(source));
+    if (!this.isRebuilding || !isSame) return "the period may have changed";
+    this.#dropRollups(tenant, period, now, period.kind.periodMs);
+    this.tombstones.delete(id);
+    this.#register(rollup, 0);
     return undefined;
   }
 

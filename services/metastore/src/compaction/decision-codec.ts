@@ -8,7 +8,14 @@ import type {
 } from "@hearth/proto/hearth/metastore/v1";
 import { InvalidArgumentError, assertNever } from "@hearth/errors";
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { blockMetaToWire, rollupPeriodOf, kindOfLevel, targetKindOfLevel } from "@hearth/block";
+import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
+import {
+  type BlockMeta,
+  blockMetaToWire,
+  rollupPeriodOf,
+  kindOfLevel,
+  targetKindOfLevel,
+} from "@hearth/block";
 import { isUlid } from "@hearth/runtime";
 import { DROP_CAUSES, type Decision, type Lease, NOTES, WORKS } from "./decision.ts";
 import type { JobClaim, JobBackoff } from "./job-table.ts";
@@ -68,6 +75,8 @@ export function decisionToWire(
         value: { tenant, level: period.kind.storedLevel, startMs: BigInt(period.startMs) },
       };
     }
+    case "restore-rollup":
+      return { case: "restoreRollup", value: { ...decision, rollup: blockMetaToWire(decision.rollup) } };
     case "end-deletion":
       return { case: "endDeletion", value: BigInt(decision.number) };
     case "lower-watermarks":
@@ -104,10 +113,7 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
     case "cancelJob":
       return { type: "cancel-job", claim: claimFromWire(kind.value) };
     case "completeJob": {
-      const outputs = kind.value.outputs.map(checkWireBlock).map((output) => {
-        if (output.type === "rejected") throw new InvalidArgumentError(output.reason);
-        return output.block;
-      });
+      const outputs = kind.value.outputs.map(blockFromWire);
       return { type: "complete-job", claim: claimFromWire(kind.value.claim), outputs };
     }
     case "noteBlock": {
@@ -138,6 +144,10 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
       const period = rollupPeriodOf(kindOfLevel(kind.value.level), safeNumber(kind.value.startMs));
       if (!period) throw new InvalidArgumentError("no rollup has this level");
       return { type: "add-rollup-job", tenant: kind.value.tenant, period };
+    }
+    case "restoreRollup": {
+      const { rollup, sourceCount } = kind.value;
+      return { type: "restore-rollup", rollup: blockFromWire(rollup), sourceCount };
     }
     case "endDeletion":
       return { type: "end-deletion", number: safeNumber(kind.value) };
@@ -176,6 +186,12 @@ export function claimFromWire(claim: WireClaim | undefined): JobClaim {
 export function safeNumber(value: bigint): number {
   if (value > Number.MAX_SAFE_INTEGER) throw new InvalidArgumentError(`a number is out of range: ${value}`);
   return Number(value);
+}
+
+function blockFromWire(wire: WireBlockMeta | undefined): BlockMeta {
+  const checked = wire && checkWireBlock(wire);
+  if (checked?.type !== "valid") throw new InvalidArgumentError(checked?.reason ?? "a block is missing");
+  return checked.block;
 }
 
 function leaseToWire({ worker, endsMs }: Lease) {

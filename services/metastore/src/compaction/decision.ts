@@ -67,6 +67,11 @@ export type Decision =
     }
   /** Adds a job that builds a rollup: a downsampled copy of a tenant's profiles in a period. */
   | { readonly type: "add-rollup-job"; readonly tenant: string; readonly period: RollupPeriod }
+  /**
+   * Registers a rollup that an index rebuild has found valid for the `sourceCount` blocks of its
+   * period. It takes the place of the rollup's tombstone.
+   */
+  | { readonly type: "restore-rollup"; readonly rollup: BlockMeta; readonly sourceCount: number }
   /** Ends a deletion whose data is gone, or whose range was in the future. */
   | { readonly type: "end-deletion"; readonly number: number }
   /** Moves back the tombstone watermarks that a wrong clock has left in the future. */

@@ -5,7 +5,12 @@ import type { Decision } from "./decision.ts";
 import { type CommandResult, MetastoreState } from "../state/metastore-state.ts";
 import { checkCompaction } from "../../test/support/compaction-invariants.ts";
 import { DeletingState } from "../../test/support/deleting-state.ts";
-import { arbitraryDecision, pick, pooledBlock } from "../../test/support/fuzz-decisions.ts";
+import {
+  arbitraryDecision,
+  pick,
+  pooledBlock,
+  rollupRestoration,
+} from "../../test/support/fuzz-decisions.ts";
 import { slowDigest } from "../../test/support/slow-digest.ts";
 
 const SEEDS = 15;
@@ -27,7 +32,8 @@ class Run extends DeletingState {
     else if (kind < 0.4) this.restart();
     else if (kind < 0.45) this.poll({ jobCapacity: 3 });
     else {
-      const fresh = [arbitraryDecision(this.state, random), arbitraryDecision(this.state, random)];
+      const pair = () => [arbitraryDecision(this.state, random), arbitraryDecision(this.state, random)];
+      const fresh = kind < 0.48 ? rollupRestoration(this.state, random) : pair();
       this.#earlier.push(...fresh);
       const decisions = [...fresh, pick(random, this.#earlier)];
       const skipped = new Set(this.record(decisions).skipped.map(({ position }) => position));

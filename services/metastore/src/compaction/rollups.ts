@@ -43,6 +43,13 @@ export class RollupTable {
     return found;
   }
 
+  /** Returns whether a rollup of this period, or of a longer one around it, is registered. */
+  isServed(tenant: string, period: RollupPeriod): boolean {
+    return this.overlapping(tenant, period).some(
+      ({ type, kind }) => type === "block" && kind.periodMs >= period.kind.periodMs,
+    );
+  }
+
   /** Returns the IDs of all registered rollups. */
   blocks(): string[] {
     return [...this.#byTenant.values()].flat().flatMap(({ type, id }) => (type === "block" ? [id] : []));

@@ -1,6 +1,7 @@
 import type { Stepwise } from "@hearth/runtime";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
+import type { Partition } from "../block-index/partition.ts";
 
 /** Says which blocks have expired. */
 export interface Expiry {
@@ -10,6 +11,8 @@ export interface Expiry {
    */
   readonly cutoffs: ReadonlyMap<string, number>;
   readonly maxBlocks: number;
+  /** A further condition for each tenant of a block, whose newest profile is from `newestMs`. */
+  readonly isDue?: (block: string, tenant: string, newestMs: number) => boolean;
 }
 
 /**
@@ -17,7 +20,8 @@ export interface Expiry {
  * data of every tenant in it has expired. The result is sorted by partition and then by ID. The
  * index may change between the steps, so some of the blocks may have left it.
  */
-export function* expiredBlocks(index: BlockIndex, { cutoffs, maxBlocks }: Expiry): Stepwise<BlockRef[]> {
+export function* expiredBlocks(index: BlockIndex, expiry: Expiry): Stepwise<BlockRef[]> {
+  const { cutoffs, maxBlocks } = expiry;
   const found: BlockRef[] = [];
   const latestMs = Math.max(...cutoffs.values());
   for (const [, partition] of index.partitions()) {
@@ -25,7 +29,7 @@ export function* expiredBlocks(index: BlockIndex, { cutoffs, maxBlocks }: Expiry
     const here: BlockRef[] = [];
     for (const row of partition.rows()) {
       yield;
-      if (partition.rowEndsBefore(row, latestMs) && isExpired(partition.newestOf(row), cutoffs)) {
+      if (partition.rowEndsBefore(row, latestMs) && isExpired(partition, row, expiry)) {
         here.push(partition.blockRef(row));
       }
     }
@@ -36,10 +40,11 @@ export function* expiredBlocks(index: BlockIndex, { cutoffs, maxBlocks }: Expiry
   return found;
 }
 
-function isExpired(newest: ReadonlyMap<string, number>, cutoffs: ReadonlyMap<string, number>): boolean {
-  for (const [tenant, maxTimeMs] of newest) {
+function isExpired(partition: Partition, row: number, { cutoffs, isDue }: Expiry): boolean {
+  for (const [tenant, maxTimeMs] of partition.newestOf(row)) {
     const cutoffMs = cutoffs.get(tenant);
     if (cutoffMs === undefined || maxTimeMs >= cutoffMs) return false;
+    if (isDue && !isDue(partition.idOf(row), tenant, maxTimeMs)) return false;
   }
   return true;
 }

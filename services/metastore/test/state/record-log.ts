@@ -119,7 +119,14 @@ const [early, late] = [blockOf(3, earlyMs), blockOf(3, earlyMs)];
 run.register(early);
 rollUp(8, earlyMs);
 rollUp(10, earlyMs);
+const [rollup] = compaction.rollups.blocks().map((id) => run.state.index.get(id)!);
 run.register(late);
+decide(
+  { type: "request-rebuild" },
+  { type: "restore-rollup", rollup: rollup!, sourceCount: 2 },
+  { type: "finish-rebuild", requestCount: 1, lastToken: 0, hasLeftovers: false },
+);
+decide(...dropsOf([rollup!], "unwanted"));
 rollUp(10, earlyMs);
 decide(...dropsOf([late], "expired"));
 rollUp(10, earlyMs);

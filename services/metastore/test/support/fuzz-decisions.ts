@@ -3,6 +3,7 @@ import { type Random, seededRandom } from "@hearth/runtime";
 import { TOMBSTONE_CAUSES } from "../../src/block-index/tombstone-records.ts";
 import { type Decision, DROP_CAUSES, NOTES, WORKS } from "../../src/compaction/decision.ts";
 import { claimOf } from "../../src/compaction/job-table.ts";
+import { rollupSources } from "../../src/compaction/rollups.ts";
 import type { MetastoreState } from "../../src/state/metastore-state.ts";
 import { block, dataset, START_MS, ulidAt } from "./blocks.ts";
 
@@ -57,6 +58,7 @@ export function arbitraryDecision(
       tenant: "acme",
       period: rollupPeriodOf(any(...ROLLUP_KINDS), pooledBlock(random).minTimeMs)!,
     },
+    { type: "restore-rollup", rollup: pooledBlock(random), sourceCount: any(0, 1, 2) },
     { type: "end-deletion", number: any(0, ...Array.from(deletions.table.all(), ({ number }) => number)) },
     { type: "lower-watermarks", toMs: any(0, now.wallMs) },
     {
@@ -69,4 +71,16 @@ export function arbitraryDecision(
     // Few decisions fit during a rebuild, so most of the time there should be none.
     any<Decision>({ type: "request-rebuild" }, finish, finish, finish),
   );
+}
+
+/** Arbitrary decisions hardly ever restore a rollup, because that takes these steps together. */
+export function rollupRestoration({ index }: MetastoreState, random: Random): Decision[] {
+  const rollup = { ...pooledBlock(random), tenant: "acme", kind: pick(random, ROLLUP_KINDS) };
+  const sources = rollupSources(index, "acme", rollupPeriodOf(rollup.kind, rollup.minTimeMs)!);
+  return [
+    { type: "request-rebuild" },
+    { type: "discard-object", ref: rollup, cause: "unwanted", replacements: [] },
+    { type: "restore-rollup", rollup, sourceCount: [...sources].length },
+    { type: "finish-rebuild", requestCount: 1, lastToken: 0, hasLeftovers: false },
+  ];
 }

@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
-import type { BlockMeta } from "@hearth/block";
-import { mergedLineage } from "@hearth/block/testing";
+import { type BlockMeta, contentDigestOf, digestOfPeriod, kindOfLevel, rollupPeriodOf } from "@hearth/block";
+import { mergedDigest, mergedLineage } from "@hearth/block/testing";
 import { blockObjectKey } from "@hearth/object-store";
 import {
   type Fault,
@@ -16,6 +16,7 @@ import type { Decision } from "../../src/compaction/decision.ts";
 import { claimOf } from "../../src/compaction/job-table.ts";
 import { BlockRegistry } from "../../src/leader/proposals/block-registry.ts";
 import { DeletionRegistry } from "../../src/leader/proposals/deletion-registry.ts";
+import { Cutoffs } from "../../src/leader/retention/cutoffs.ts";
 import { metastoreMetrics } from "../../src/metrics/metrics.ts";
 import { rebuildIndex, type RebuildOptions } from "../../src/recovery/rebuild/rebuild-index.ts";
 import { RebuildRun } from "../../src/recovery/rebuild/rebuild-run.ts";
@@ -42,6 +43,8 @@ export class StoredState extends DeletingState {
   fault: (operation: ObjectOperation) => Fault = () => ({});
   /** The leader loses its office after this many more commands. */
   commandsLeft = Infinity;
+  /** The retention settings of all tenants. */
+  readonly retention = { periodMs: 0, sizeBytes: 0 };
   #term = 1;
   readonly #proposer = {
     propose: async (encode: (envelope: CommandEnvelope) => Uint8Array) =>
@@ -67,8 +70,11 @@ export class StoredState extends DeletingState {
   }
 
   /** Stores and registers a segment. */
-  async push(tenants = ["acme"]): Promise<BlockMeta> {
-    const datasets = tenants.map((tenant, at) => dataset({ tenant, offset: 400 * at, profileCount: 1 }));
+  async push(tenants = ["acme"], timeMs?: number): Promise<BlockMeta> {
+    const times = timeMs === undefined ? {} : { minTimeMs: timeMs, maxTimeMs: timeMs };
+    const datasets = tenants.map((tenant, at) =>
+      dataset({ tenant, offset: 400 * at, profileCount: 1, ...times }),
+    );
     const meta = await this.store({ id: ulidAt(++this.nowMs, this.random), datasets });
     this.register(meta);
     return meta;
@@ -87,11 +93,31 @@ export class StoredState extends DeletingState {
     )) {
       const own = sources.filter(({ datasets }) => datasets.some(({ tenant }) => tenant === output.tenant));
       const deletionsApplied = this.state.deletions.table.lastNumber;
-      const origin = { ...output.origin!, deletionsApplied, lineage: mergedLineage(own, claim.token) };
+      const hasOtherRows = blocks.some((id) => this.state.deletions.affected.has(id));
+      const digest = mergedDigest(own, { ...output, hasOtherRows });
+      const lineage = { ...mergedLineage(own, claim.token), digest };
+      const origin = { ...output.origin!, deletionsApplied, lineage };
       outputs.push(await this.store({ ...output, origin }));
     }
     this.record([{ type: "complete-job", claim, outputs }]);
     return outputs as [BlockMeta];
+  }
+
+  /** Runs a job that rolls up the period around `timeMs`, in which `sources` are all blocks. */
+  async rollUp(level: number, timeMs: number, ...sources: BlockMeta[]): Promise<BlockMeta> {
+    const period = rollupPeriodOf(kindOfLevel(level), timeMs)!;
+    this.record([{ type: "add-rollup-job", tenant: "acme", period }]);
+    const [job] = this.state.compaction.jobs.all();
+    const digests = sources.map((source) => contentDigestOf(source, "acme"));
+    const rollup = await this.store({
+      id: ulidAt(++this.nowMs, this.random),
+      tenant: "acme",
+      kind: period.kind,
+      datasets: [dataset({ minTimeMs: timeMs, maxTimeMs: timeMs })],
+      sourceDigest: digestOfPeriod(digests, period),
+    });
+    this.record([{ type: "complete-job", claim: claimOf(job!), outputs: [rollup] }]);
+    return rollup;
   }
 
   async lose(...blocks: BlockMeta[]): Promise<void> {
@@ -136,7 +162,20 @@ export class StoredState extends DeletingState {
   get deps() {
     const { clock, random, objectStore } = this;
     const state = () => this.state;
-    return { clock, random, objectStore, metrics, state, proposer: this.#proposer, logger: noopLogger };
+    const cutoffs = new Cutoffs(
+      {
+        objectStore: this.bucket,
+        proposer: { now: () => this.now },
+        logger: noopLogger,
+        retentionMsOf: () => this.retention.periodMs,
+        retentionBytesOf: () => this.retention.sizeBytes,
+        downsamplingAgesMsOf: () => ({}),
+        overriddenTenants: () => [],
+      },
+      { cleanupGraceMs: 0, orphanGraceMs: 0, deletionKeepMs: 0 },
+    );
+    const proposer = this.#proposer;
+    return { clock, random, objectStore, metrics, state, cutoffs, proposer, logger: noopLogger };
   }
 
   async rebuild(options: Partial<RebuildOptions> = {}): Promise<RebuildIndexResponse> {

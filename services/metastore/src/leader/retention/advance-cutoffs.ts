@@ -66,8 +66,9 @@ export const sizeHistorySchema = z.object({
   usualDayBytes: z.number(),
   /** Whether the cutoff is held because of a flood. */
   isFlood: z.boolean(),
-  /** The latest cutoff that has applied under this limit. */
+  /** The latest cutoff that has applied under this limit, and when it did so. */
   trimmedMs: z.number(),
+  trimmedAtMs: z.number().default(0),
 });
 
 export interface SizeCutoff extends SteadyCutoff {
@@ -98,14 +99,18 @@ export function advanceSizeCutoff(
     usualDayBytes: lastDayBytes,
     isFlood: false,
     trimmedMs: 0,
+    trimmedAtMs: 0,
   };
   const weight = Math.exp(-elapsedMs / AVERAGE_MS);
+  // A cutoff from a clock that was ahead would cover all profiles from now on.
+  const isTrimmed = limitBytes === last.limitBytes && last.trimmedAtMs <= nowMs;
   const size = {
     limitBytes,
     acceptedBytes: limitBytes,
     usualDayBytes: Math.round(weight * last.usualDayBytes + (1 - weight) * lastDayBytes),
     isFlood: false,
-    trimmedMs: limitBytes === last.limitBytes ? last.trimmedMs : 0,
+    trimmedMs: isTrimmed ? last.trimmedMs : 0,
+    trimmedAtMs: isTrimmed ? last.trimmedAtMs : 0,
   };
   if (excessBeforeMs === 0) return { cutoffMs: NEVER, size };
 
@@ -127,5 +132,6 @@ export function advanceSizeCutoff(
   }
   // A flood that still goes on after its day is the usual load from now on.
   const usualDayBytes = isFlood ? lastDayBytes : size.usualDayBytes;
-  return { cutoffMs, size: { ...size, usualDayBytes, trimmedMs: Math.max(size.trimmedMs, cutoffMs) } };
+  const trimmed = cutoffMs >= size.trimmedMs && { trimmedMs: cutoffMs, trimmedAtMs: nowMs };
+  return { cutoffMs, size: { ...size, usualDayBytes, ...trimmed } };
 }

@@ -63,6 +63,14 @@ export interface CutoffsSettings {
   readonly deletionKeepMs: number;
 }
 
+/** Retention has removed a tenant's blocks that end before `periodMs` or `sizeMs`. */
+export interface PastExpiry {
+  readonly periodMs: number;
+  readonly sizeMs: number;
+  /** When `sizeMs` applied. Old profiles that were pushed later may well fit the limit. */
+  readonly sizeAtMs: number;
+}
+
 const MAX_LOGGED = 20;
 
 const recordSchema = z.record(
@@ -107,6 +115,29 @@ export class Cutoffs {
   trimmedMs(tenant: string): number {
     const { size } = cutoffIn(this.#saved.record, SIZE_RULE, tenant);
     return Math.max(size?.trimmedMs ?? 0, this.expiryMs(tenant));
+  }
+
+  /**
+   * Reads how far retention has come for each tenant, without advancing anything. A cutoff counts
+   * only as far as it was saved, and as the present settings and clock agree. So a typo or a wrong
+   * clock adds nothing to it, and an operator who has raised a limit can put old blocks back.
+   */
+  async readPastExpiry(signal: AbortSignal): Promise<(tenant: string) => PastExpiry> {
+    const { objectStore, proposer, retentionBytesOf } = this.#deps;
+    const saved = (await readRecord(objectStore, signal)) ?? {};
+    const now = proposer.now();
+    // If the clock has gone back, we cannot tell whether it is wrong now or was wrong then.
+    const record = cutoffIn(saved, "clock", "").cutoffMs > now.wallMs ? {} : saved;
+    return (tenant) => {
+      const { cutoffMs } = cutoffIn(record, "retention_period", tenant);
+      const { size } = cutoffIn(record, SIZE_RULE, tenant);
+      const isLimited = size !== undefined && (retentionBytesOf?.(tenant) || Infinity) <= size.limitBytes;
+      return {
+        periodMs: Math.min(cutoffMs, this.#wantedMs("retention_period", tenant, now)),
+        sizeMs: isLimited ? size.trimmedMs : NEVER,
+        sizeAtMs: isLimited ? size.trimmedAtMs : NEVER,
+      };
+    };
   }
 
   /** Returns a grace or keep period. It is practically endless until the first {@link update}. */

@@ -3,7 +3,7 @@
  * it stems from). The rebuild may still drop such a block from the index without an operator's
  * consent, provided that the index shows in another way that no profiles are lost.
  */
-import { mayHaveReplaced, compareKinds, isBelowMaxLevel, nextKind } from "@hearth/block";
+import { mayHaveReplaced, compareKinds, isBelowMaxLevel, nextKind, SegmentSet } from "@hearth/block";
 import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef, BlockSummary } from "../../block-index/block-ref.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
@@ -76,6 +76,27 @@ export async function repeatedMerges(
     blocks.push(...replacements);
   }
   return gone.length > 0 ? blocks : undefined;
+}
+
+/**
+ * A source that is gone may have had only other tenants' profiles, so that nothing replaces it. But
+ * if another source has reached a later kind than the faulty block, then a newer index had merged
+ * that block or done without it. Returns the block that shows this, or undefined if there is none.
+ */
+export async function laterMerge(
+  run: RebuildRun,
+  block: BlockRef,
+  { sources, unknown }: { readonly sources: readonly BlockRef[]; readonly unknown: readonly FoundBlock[] },
+): Promise<FoundBlock[] | undefined> {
+  const segments = SegmentSet.of(sources.flatMap(({ id, kind }) => (kind.type === "segment" ? [id] : [])));
+  const startMs = Math.min(...sources.map(({ id }) => ulidTimeMs(id)));
+  for (const other of unknown) {
+    const isAround = other.oldestMs <= ulidTimeMs(block.id) && ulidTimeMs(other.id) >= startMs;
+    if (!isAround || compareKinds(other.kind, block.kind) <= 0) continue;
+    const lineage = (await run.readAgain(other)).meta.origin?.lineage;
+    if (lineage && SegmentSet.parse(lineage.segments).overlaps(segments)) return [other];
+  }
+  return undefined;
 }
 
 /**

@@ -10,6 +10,7 @@ import { type Candidate, chooseBlocks } from "./choose-blocks.ts";
 import {
   indexSources,
   intactSources,
+  laterMerge,
   mayOverlap,
   repeatedMerges,
   type SourcesOf,
@@ -104,7 +105,11 @@ class ShardPlanner {
       );
     await this.#run.compute(this.#planBlocks(new Map(faulty.map((block) => [block.id, block]))));
     await this.#run.compute(this.#planTombstones());
-    for (const block of unwanted) this.#discard(block, "unwanted", []);
+    for (const block of unwanted) {
+      this.#discard(block, "unwanted", []);
+      if (block.kind.type === "rollup") this.#run.foundRollups.add(block.id);
+    }
+    await this.#run.compute(this.#releaseMetadata());
     const departures = Array.from(this.#forgotten, (block): Decision => {
       const discard = this.#discards.get(block);
       return discard?.cause === "corrupt" ? discard : { type: "forget-block", block };
@@ -161,6 +166,8 @@ class ShardPlanner {
       }
       let blocks = await unknownReplacements(run, block, unknown);
       if (block.readFailure) blocks ??= await repeatedMerges(run, sourcesOf(block.id), { found, unknown });
+      if (block.readFailure)
+        blocks ??= await laterMerge(run, block, { sources: sourcesOf(block.id), unknown });
       if (blocks) substitutes.set(block, { blocks });
     }
     return substitutes;
@@ -341,6 +348,15 @@ class ShardPlanner {
         this.#forgotten.add(id);
         this.#run.hasLeftovers = true;
       }
+    }
+  }
+
+  /** Only the blocks that are to be registered will be read again. */
+  *#releaseMetadata(): Stepwise<void> {
+    const added = new Set(this.#additions.map(({ block }) => block));
+    for (const block of this.#content.blocks) {
+      yield;
+      if (!added.has(block)) this.#run.release(block);
     }
   }
 

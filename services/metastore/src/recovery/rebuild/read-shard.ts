@@ -23,9 +23,8 @@ export interface ShardContent {
   readonly blocks: FoundBlock[];
   readonly faulty: FaultyBlock[];
   /**
-   * Objects that the index doesn't list and nobody needs: rollups (downsampled copies), which may
-   * be outdated and can be built again, and merges of sources that have all expired or were
-   * deleted.
+   * Objects that the index doesn't list and nobody needs: rollups (downsampled copies), until
+   * `restoreRollups` finds them valid, and merges of sources that have all expired or were deleted.
    */
   readonly unwanted: BlockRef[];
 }

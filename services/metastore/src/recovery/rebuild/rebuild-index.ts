@@ -11,6 +11,7 @@ import { type BlockRef, presumedKind } from "../../block-index/block-ref.ts";
 import { parseBlockKey, CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import { listBlockObjects, missingBlocks } from "../../bucket/find-objects.ts";
 import { isUnwanted } from "../../planning/removals.ts";
+import { dropExpired, finishIndex } from "./finish-index.ts";
 import { type Addition, planShard } from "./plan-shard.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
 import { readShard } from "./read-shard.ts";
@@ -42,6 +43,7 @@ const TOKEN_GAP = 1_000_000;
 export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Promise<void> {
   const { clock, logger, state } = run.deps;
   const { report } = run;
+  await dropExpired(run);
   const requests = state().compaction.rebuildRequests;
   const differences = Map.groupBy(await findDifferences(run, options), ({ shard }) => shard);
   if (requests === 0 && differences.size === 0) return;
@@ -57,6 +59,7 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
     await register(run, drain(plan.additions));
     await run.record(plan.discards);
   }
+  await finishIndex(run, options);
   report.blockCount = state().index.blockCount;
   if (run.hasUnreadable) return;
   const lastToken = Math.max(run.lastToken + TOKEN_GAP, Math.floor(clock.nowMs()));
@@ -136,6 +139,7 @@ function* drain<Item>(items: Item[]): Generator<Item> {
 async function register(run: RebuildRun, additions: Iterable<Addition>): Promise<void> {
   const pack = async ({ block, tenants }: Addition): Promise<Uint8Array> => {
     const { meta } = await run.readAgain(block);
+    run.release(block);
     return packBlockMeta({
       ...meta,
       datasets: meta.datasets.filter(({ tenant }) => tenants?.includes(tenant) ?? true),

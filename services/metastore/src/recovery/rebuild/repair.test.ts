@@ -108,6 +108,21 @@ describe("a rebuild", () => {
     expect(run.ids).toEqual(idsOf([third, other]));
   });
 
+  it("of an older index does not keep a corrupt block beside the repeated merge of its sources", async () => {
+    const run = new StoredState();
+    const [own, foreign] = [await run.push(), await run.push(["other"])];
+    const [corrupt, other] = await run.merge(own, foreign);
+    await run.zero(corrupt);
+    const older = run.copyIndex();
+    await run.rebuild();
+    const [again] = await run.merge(own);
+    const [merged] = await run.merge(again);
+    await run.lose(own, foreign, again);
+    run.state = older;
+    await run.rebuild();
+    expect(run.ids).toEqual(idsOf([merged, other!]));
+  });
+
   it("drops a lost block only with consent, and then saves what is left of its sources", async () => {
     const { run, sources, own, rowCounts } = await afterMerge();
     await run.lose(own, sources[0]);

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/command.proto.
  */
 export const file_hearth_metastore_v1_command: GenFile = /*@__PURE__*/
-  fileDesc("CiFoZWFydGgvbWV0YXN0b3JlL3YxL2NvbW1hbmQucHJvdG8SE2hlYXJ0aC5tZXRhc3RvcmUudjEivwMKB0NvbW1hbmQSDwoHdmVyc2lvbhgBIAEoDRITCgtzdGFtcF9uYW5vcxgCIAEoAxIXCg9jbG9ja19vZmZzZXRfbXMYDCABKBISOwoKYWRkX2Jsb2NrcxgEIAEoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzQ29tbWFuZEgAEj8KDG5vdGVfb3JwaGFucxgHIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuTm90ZU9ycGhhbnNDb21tYW5kSAASRwoQcmVxdWVzdF9kZWxldGlvbhgIIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVxdWVzdERlbGV0aW9uQ29tbWFuZEgAEj8KDGNsYWltX2J1Y2tldBgLIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ2xhaW1CdWNrZXRDb21tYW5kSAASRwoQcmVjb3JkX2RlY2lzaW9ucxgNIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVjb3JkRGVjaXNpb25zQ29tbWFuZEgAQgYKBGJvZHlKBAgDEARKBAgFEAZKBAgGEAdKBAgJEApKBAgKEAsiXQoQQWRkQmxvY2tzQ29tbWFuZBIVCg1wYWNrZWRfYmxvY2tzGAIgAygMEhcKD2ZvcmdvdHRlbl9jb3VudBgDIAEoBBITCgtpc19yZXN0b3JlZBgEIAEoCEoECAEQAiJKChZSZWNvcmREZWNpc2lvbnNDb21tYW5kEjAKCWRlY2lzaW9ucxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24i3g0KCERlY2lzaW9uEjcKB2FkZF9qb2IYASABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkFkZEpvYkgAEjsKCWxlYXNlX2pvYhgCIAEoCzImLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uTGVhc2VKb2JIABI/CgtyZWxlYXNlX2pvYhgDIAEoCzIoLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uUmVsZWFzZUpvYkgAEjMKCmNhbmNlbF9qb2IYBCABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltSAASQQoMY29tcGxldGVfam9iGAUgASgLMikuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbi5Db21wbGV0ZUpvYkgAEj0KCm5vdGVfYmxvY2sYBiABKAsyJy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLk5vdGVCbG9ja0gAEj0KCmRyb3BfYmxvY2sYByABKAsyJy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkRyb3BCbG9ja0gAEhYKDGVuZF9kZWxldGlvbhgJIAEoBEgAEhoKEGxvd2VyX3dhdGVybWFya3MYCiABKARIABJECg5hZGRfcm9sbHVwX2pvYhgMIAEoCzIqLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uQWRkUm9sbHVwSm9iSAASRQoOZGlzY2FyZF9vYmplY3QYDSABKAsyKy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkRpc2NhcmRPYmplY3RIABIWCgxmb3JnZXRfYmxvY2sYDiABKAlIABIZCg9yZXF1ZXN0X3JlYnVpbGQYDyABKAhIABJFCg5maW5pc2hfcmVidWlsZBgQIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uRmluaXNoUmVidWlsZEgAGmQKDURpc2NhcmRPYmplY3QSLgoGb2JqZWN0GAEgASgLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWYSDQoFY2F1c2UYAiABKAkSFAoMcmVwbGFjZW1lbnRzGAMgAygJGlEKDUZpbmlzaFJlYnVpbGQSFQoNcmVxdWVzdF9jb3VudBgBIAEoDRISCgpsYXN0X3Rva2VuGAIgASgEEhUKDWhhc19sZWZ0b3ZlcnMYAyABKAgaqwEKBkFkZEpvYhIMCgR3b3JrGAEgASgJEg4KBmJsb2NrcxgCIAMoCRIUCgxvdXRwdXRfbGV2ZWwYAyABKA0SOQoHYmFja29mZhgEIAEoCzIoLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uSm9iQmFja29mZhIyCgVsZWFzZRgFIAEoCzIjLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uTGVhc2UabAoITGVhc2VKb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEjIKBWxlYXNlGAIgASgLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbi5MZWFzZRqHAQoKUmVsZWFzZUpvYhIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SEAoIZmFpbHVyZXMYAiABKA0SOQoHYmFja29mZhgDIAEoCzIoLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uSm9iQmFja29mZhpoCgtDb21wbGV0ZUpvYhIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SKwoHb3V0cHV0cxgCIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGEaOAoJTm90ZUJsb2NrEg0KBWJsb2NrGAEgASgJEgwKBG5vdGUYAiABKAkSDgoGcmVhc29uGAMgASgJGikKCURyb3BCbG9jaxINCgVibG9jaxgBIAEoCRINCgVjYXVzZRgCIAEoCRo/CgxBZGRSb2xsdXBKb2ISDgoGdGVuYW50GAEgASgJEg0KBWxldmVsGAIgASgNEhAKCHN0YXJ0X21zGAMgASgEGigKBUxlYXNlEg4KBndvcmtlchgBIAEoCRIPCgdlbmRzX21zGAIgASgEGj0KCkpvYkJhY2tvZmYSDQoFY291bnQYASABKA0SEAoIdW50aWxfbXMYAiABKAQSDgoGcmVhc29uGAMgASgJQgYKBGtpbmRKBAgIEAlKBAgLEAwiigEKEk5vdGVPcnBoYW5zQ29tbWFuZBIzCgdvYmplY3RzGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5Vbmtub3duT2JqZWN0EhYKDnN3ZWVwX2JlZ2FuX21zGAIgASgDEg8KB2lzX2xhc3QYAyABKAgSEAoIZ3JhY2VfbXMYBCABKANKBAgFEAYiOgoSQ2xhaW1CdWNrZXRDb21tYW5kEhAKCG93bmVyX2lkGAEgASgJEhIKCnRha2VzX292ZXIYAiABKAgiUQoNVW5rbm93bk9iamVjdBINCgVibG9jaxgBIAEoCRIOCgZ0ZW5hbnQYAiABKAkSDQoFc2hhcmQYAyABKA0SEgoKc2l6ZV9ieXRlcxgEIAEoBCLhAgoWUmVxdWVzdERlbGV0aW9uQ29tbWFuZBIOCgZ0ZW5hbnQYASABKAkSMwoIbWF0Y2hlcnMYAiADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchIVCg1zdGFydF90aW1lX21zGAMgASgDEhMKC2VuZF90aW1lX21zGAQgASgDEhQKDHJlcXVlc3RlZF9ieRgFIAEoCRIOCgZyZWFzb24YBiABKAkSEgoKcmVxdWVzdF9pZBgHIAEoDBIUCgxtYXhfaW5fZm9yY2UYCCABKA0SFwoPcmVzdG9yZWRfbnVtYmVyGBQgASgEEh0KFXJlc3RvcmVkX3JlcXVlc3RlZF9tcxgVIAEoAxIZChFyZXN0b3JlZF9yZXBsYWNlcxgWIAEoBBIZChFyZXN0b3JlZF9lbmRlZF9tcxgXIAEoAxIYChByZXN0b3JlZF9nb25lX21zGBggASgDYgZwcm90bzM", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("CiFoZWFydGgvbWV0YXN0b3JlL3YxL2NvbW1hbmQucHJvdG8SE2hlYXJ0aC5tZXRhc3RvcmUudjEivwMKB0NvbW1hbmQSDwoHdmVyc2lvbhgBIAEoDRITCgtzdGFtcF9uYW5vcxgCIAEoAxIXCg9jbG9ja19vZmZzZXRfbXMYDCABKBISOwoKYWRkX2Jsb2NrcxgEIAEoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzQ29tbWFuZEgAEj8KDG5vdGVfb3JwaGFucxgHIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuTm90ZU9ycGhhbnNDb21tYW5kSAASRwoQcmVxdWVzdF9kZWxldGlvbhgIIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVxdWVzdERlbGV0aW9uQ29tbWFuZEgAEj8KDGNsYWltX2J1Y2tldBgLIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ2xhaW1CdWNrZXRDb21tYW5kSAASRwoQcmVjb3JkX2RlY2lzaW9ucxgNIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVjb3JkRGVjaXNpb25zQ29tbWFuZEgAQgYKBGJvZHlKBAgDEARKBAgFEAZKBAgGEAdKBAgJEApKBAgKEAsiXQoQQWRkQmxvY2tzQ29tbWFuZBIVCg1wYWNrZWRfYmxvY2tzGAIgAygMEhcKD2ZvcmdvdHRlbl9jb3VudBgDIAEoBBITCgtpc19yZXN0b3JlZBgEIAEoCEoECAEQAiJKChZSZWNvcmREZWNpc2lvbnNDb21tYW5kEjAKCWRlY2lzaW9ucxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24i+A4KCERlY2lzaW9uEjcKB2FkZF9qb2IYASABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkFkZEpvYkgAEjsKCWxlYXNlX2pvYhgCIAEoCzImLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uTGVhc2VKb2JIABI/CgtyZWxlYXNlX2pvYhgDIAEoCzIoLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uUmVsZWFzZUpvYkgAEjMKCmNhbmNlbF9qb2IYBCABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltSAASQQoMY29tcGxldGVfam9iGAUgASgLMikuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbi5Db21wbGV0ZUpvYkgAEj0KCm5vdGVfYmxvY2sYBiABKAsyJy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLk5vdGVCbG9ja0gAEj0KCmRyb3BfYmxvY2sYByABKAsyJy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkRyb3BCbG9ja0gAEhYKDGVuZF9kZWxldGlvbhgJIAEoBEgAEhoKEGxvd2VyX3dhdGVybWFya3MYCiABKARIABJECg5hZGRfcm9sbHVwX2pvYhgMIAEoCzIqLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uQWRkUm9sbHVwSm9iSAASRQoOZGlzY2FyZF9vYmplY3QYDSABKAsyKy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkRpc2NhcmRPYmplY3RIABIWCgxmb3JnZXRfYmxvY2sYDiABKAlIABIZCg9yZXF1ZXN0X3JlYnVpbGQYDyABKAhIABJFCg5maW5pc2hfcmVidWlsZBgQIAEoCzIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uRmluaXNoUmVidWlsZEgAEkUKDnJlc3RvcmVfcm9sbHVwGBQgASgLMisuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWNpc2lvbi5SZXN0b3JlUm9sbHVwSAAaZAoNRGlzY2FyZE9iamVjdBIuCgZvYmplY3QYASABKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLk9iamVjdFJlZhINCgVjYXVzZRgCIAEoCRIUCgxyZXBsYWNlbWVudHMYAyADKAkaUQoNRmluaXNoUmVidWlsZBIVCg1yZXF1ZXN0X2NvdW50GAEgASgNEhIKCmxhc3RfdG9rZW4YAiABKAQSFQoNaGFzX2xlZnRvdmVycxgDIAEoCBpRCg1SZXN0b3JlUm9sbHVwEioKBnJvbGx1cBgBIAEoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESFAoMc291cmNlX2NvdW50GAIgASgNGqsBCgZBZGRKb2ISDAoEd29yaxgBIAEoCRIOCgZibG9ja3MYAiADKAkSFAoMb3V0cHV0X2xldmVsGAMgASgNEjkKB2JhY2tvZmYYBCABKAsyKC5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkpvYkJhY2tvZmYSMgoFbGVhc2UYBSABKAsyIy5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkxlYXNlGmwKCExlYXNlSm9iEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRIyCgVsZWFzZRgCIAEoCzIjLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVjaXNpb24uTGVhc2UahwEKClJlbGVhc2VKb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEhAKCGZhaWx1cmVzGAIgASgNEjkKB2JhY2tvZmYYAyABKAsyKC5oZWFydGgubWV0YXN0b3JlLnYxLkRlY2lzaW9uLkpvYkJhY2tvZmYaaAoLQ29tcGxldGVKb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEisKB291dHB1dHMYAiADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhGjgKCU5vdGVCbG9jaxINCgVibG9jaxgBIAEoCRIMCgRub3RlGAIgASgJEg4KBnJlYXNvbhgDIAEoCRopCglEcm9wQmxvY2sSDQoFYmxvY2sYASABKAkSDQoFY2F1c2UYAiABKAkaPwoMQWRkUm9sbHVwSm9iEg4KBnRlbmFudBgBIAEoCRINCgVsZXZlbBgCIAEoDRIQCghzdGFydF9tcxgDIAEoBBooCgVMZWFzZRIOCgZ3b3JrZXIYASABKAkSDwoHZW5kc19tcxgCIAEoBBo9CgpKb2JCYWNrb2ZmEg0KBWNvdW50GAEgASgNEhAKCHVudGlsX21zGAIgASgEEg4KBnJlYXNvbhgDIAEoCUIGCgRraW5kSgQICBAJSgQICxAMIooBChJOb3RlT3JwaGFuc0NvbW1hbmQSMwoHb2JqZWN0cxgBIAMoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuVW5rbm93bk9iamVjdBIWCg5zd2VlcF9iZWdhbl9tcxgCIAEoAxIPCgdpc19sYXN0GAMgASgIEhAKCGdyYWNlX21zGAQgASgDSgQIBRAGIjoKEkNsYWltQnVja2V0Q29tbWFuZBIQCghvd25lcl9pZBgBIAEoCRISCgp0YWtlc19vdmVyGAIgASgIIlEKDVVua25vd25PYmplY3QSDQoFYmxvY2sYASABKAkSDgoGdGVuYW50GAIgASgJEg0KBXNoYXJkGAMgASgNEhIKCnNpemVfYnl0ZXMYBCABKAQi4QIKFlJlcXVlc3REZWxldGlvbkNvbW1hbmQSDgoGdGVuYW50GAEgASgJEjMKCG1hdGNoZXJzGAIgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbE1hdGNoZXISFQoNc3RhcnRfdGltZV9tcxgDIAEoAxITCgtlbmRfdGltZV9tcxgEIAEoAxIUCgxyZXF1ZXN0ZWRfYnkYBSABKAkSDgoGcmVhc29uGAYgASgJEhIKCnJlcXVlc3RfaWQYByABKAwSFAoMbWF4X2luX2ZvcmNlGAggASgNEhcKD3Jlc3RvcmVkX251bWJlchgUIAEoBBIdChVyZXN0b3JlZF9yZXF1ZXN0ZWRfbXMYFSABKAMSGQoRcmVzdG9yZWRfcmVwbGFjZXMYFiABKAQSGQoRcmVzdG9yZWRfZW5kZWRfbXMYFyABKAMSGAoQcmVzdG9yZWRfZ29uZV9tcxgYIAEoA2IGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * An entry in the replicated log. Applying a command always has a well-defined result, even if the
@@ -243,6 +243,12 @@ export type Decision = Message<"hearth.metastore.v1.Decision"> & {
      */
     value: Decision_FinishRebuild;
     case: "finishRebuild";
+  } | {
+    /**
+     * @generated from field: hearth.metastore.v1.Decision.RestoreRollup restore_rollup = 20;
+     */
+    value: Decision_RestoreRollup;
+    case: "restoreRollup";
   } | { case: undefined; value?: undefined };
 };
 
@@ -310,6 +316,28 @@ export const Decision_FinishRebuildSchema: GenMessage<Decision_FinishRebuild> = 
   messageDesc(file_hearth_metastore_v1_command, 3, 1);
 
 /**
+ * @generated from message hearth.metastore.v1.Decision.RestoreRollup
+ */
+export type Decision_RestoreRollup = Message<"hearth.metastore.v1.Decision.RestoreRollup"> & {
+  /**
+   * @generated from field: hearth.block.v1.BlockMeta rollup = 1;
+   */
+  rollup?: BlockMeta | undefined;
+
+  /**
+   * @generated from field: uint32 source_count = 2;
+   */
+  sourceCount: number;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.Decision.RestoreRollup.
+ * Use `create(Decision_RestoreRollupSchema)` to create a new message.
+ */
+export const Decision_RestoreRollupSchema: GenMessage<Decision_RestoreRollup> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_command, 3, 2);
+
+/**
  * @generated from message hearth.metastore.v1.Decision.AddJob
  */
 export type Decision_AddJob = Message<"hearth.metastore.v1.Decision.AddJob"> & {
@@ -346,7 +374,7 @@ export type Decision_AddJob = Message<"hearth.metastore.v1.Decision.AddJob"> & {
  * Use `create(Decision_AddJobSchema)` to create a new message.
  */
 export const Decision_AddJobSchema: GenMessage<Decision_AddJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 2);
+  messageDesc(file_hearth_metastore_v1_command, 3, 3);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.LeaseJob
@@ -368,7 +396,7 @@ export type Decision_LeaseJob = Message<"hearth.metastore.v1.Decision.LeaseJob">
  * Use `create(Decision_LeaseJobSchema)` to create a new message.
  */
 export const Decision_LeaseJobSchema: GenMessage<Decision_LeaseJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 3);
+  messageDesc(file_hearth_metastore_v1_command, 3, 4);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.ReleaseJob
@@ -395,7 +423,7 @@ export type Decision_ReleaseJob = Message<"hearth.metastore.v1.Decision.ReleaseJ
  * Use `create(Decision_ReleaseJobSchema)` to create a new message.
  */
 export const Decision_ReleaseJobSchema: GenMessage<Decision_ReleaseJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 4);
+  messageDesc(file_hearth_metastore_v1_command, 3, 5);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.CompleteJob
@@ -417,7 +445,7 @@ export type Decision_CompleteJob = Message<"hearth.metastore.v1.Decision.Complet
  * Use `create(Decision_CompleteJobSchema)` to create a new message.
  */
 export const Decision_CompleteJobSchema: GenMessage<Decision_CompleteJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 5);
+  messageDesc(file_hearth_metastore_v1_command, 3, 6);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.NoteBlock
@@ -446,7 +474,7 @@ export type Decision_NoteBlock = Message<"hearth.metastore.v1.Decision.NoteBlock
  * Use `create(Decision_NoteBlockSchema)` to create a new message.
  */
 export const Decision_NoteBlockSchema: GenMessage<Decision_NoteBlock> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 6);
+  messageDesc(file_hearth_metastore_v1_command, 3, 7);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.DropBlock
@@ -470,7 +498,7 @@ export type Decision_DropBlock = Message<"hearth.metastore.v1.Decision.DropBlock
  * Use `create(Decision_DropBlockSchema)` to create a new message.
  */
 export const Decision_DropBlockSchema: GenMessage<Decision_DropBlock> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 7);
+  messageDesc(file_hearth_metastore_v1_command, 3, 8);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.AddRollupJob
@@ -499,7 +527,7 @@ export type Decision_AddRollupJob = Message<"hearth.metastore.v1.Decision.AddRol
  * Use `create(Decision_AddRollupJobSchema)` to create a new message.
  */
 export const Decision_AddRollupJobSchema: GenMessage<Decision_AddRollupJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 8);
+  messageDesc(file_hearth_metastore_v1_command, 3, 9);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.Lease
@@ -521,7 +549,7 @@ export type Decision_Lease = Message<"hearth.metastore.v1.Decision.Lease"> & {
  * Use `create(Decision_LeaseSchema)` to create a new message.
  */
 export const Decision_LeaseSchema: GenMessage<Decision_Lease> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 9);
+  messageDesc(file_hearth_metastore_v1_command, 3, 10);
 
 /**
  * @generated from message hearth.metastore.v1.Decision.JobBackoff
@@ -548,7 +576,7 @@ export type Decision_JobBackoff = Message<"hearth.metastore.v1.Decision.JobBacko
  * Use `create(Decision_JobBackoffSchema)` to create a new message.
  */
 export const Decision_JobBackoffSchema: GenMessage<Decision_JobBackoff> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_command, 3, 10);
+  messageDesc(file_hearth_metastore_v1_command, 3, 11);
 
 /**
  * Records the orphans found by a sweep of the bucket. An orphan is an object that is neither in the

@@ -1,0 +1,41 @@
+/** The steps of a rebuild that need the blocks of all shards in the index. */
+import { ulidTimeMs } from "@hearth/runtime";
+import { expiredBlocks } from "../../planning/expiry.ts";
+import type { RebuildRun } from "./rebuild-run.ts";
+import { restoreRollups } from "./restore-rollups.ts";
+
+/** One Raft command drops no more blocks than this, so that it is quick to apply. */
+const BATCH = 500;
+
+export async function finishIndex(run: RebuildRun, _: { readonly sinceMs: number }): Promise<void> {
+  await dropExpired(run);
+  if (!run.hasUnreadable) await restoreRollups(run);
+}
+
+/**
+ * Takes the blocks out of the index that retention had removed before. An older index still has
+ * them, and an empty one finds their objects for another 15 minutes. We let those take part in the
+ * choice of blocks, so that their sources don't come back in their place.
+ */
+export async function dropExpired(run: RebuildRun): Promise<void> {
+  const { cutoffs, logger, proposer, state } = run.deps;
+  const expiryOf = await cutoffs.readPastExpiry(run.signal);
+  const { index } = state();
+  const past = new Map(index.tenants().map((tenant) => [tenant, expiryOf(tenant)]));
+  const latest = new Map(Array.from(past, ([tenant, one]) => [tenant, Math.max(one.periodMs, one.sizeMs)]));
+  const wasExpired = (id: string, tenant: string, newestMs: number): boolean => {
+    const { periodMs, sizeAtMs } = past.get(tenant)!;
+    return newestMs < periodMs || ulidTimeMs(id) <= sizeAtMs;
+  };
+  const expiry = { cutoffs: latest, maxBlocks: Infinity, isDue: wasExpired };
+  const found = await run.compute(expiredBlocks(index, expiry));
+  if (found.length > 0) logger.info("dropping blocks that had expired before", { blockCount: found.length });
+  while (found.length > 0) {
+    run.expectSameTerm();
+    // Dropping a block also drops its rollups, so some of these decisions may be skipped.
+    await proposer.record(
+      found.splice(0, BATCH).map(({ id }) => ({ type: "drop-block", block: id, cause: "unwanted" })),
+      run.signal,
+    );
+  }
+}

@@ -6,6 +6,7 @@ import { type BlockMeta, BlockMetaSchema, SectionKind } from "@hearth/proto/hear
 import {
   GetBlocksResponseSchema,
   GetTenantResponseSchema,
+  type LeftOutBlockSchema,
   QueryMetadataLabelsResponseSchema,
   QueryMetadataResponseSchema,
 } from "@hearth/proto/hearth/metastore/v1";
@@ -72,6 +73,7 @@ export class FakeMetastore implements MetadataClient {
   failure: Error | undefined;
   newBlocksWait = false;
   memoryBytes = 0n;
+  leftOut: MessageInitShape<typeof LeftOutBlockSchema>[] = [];
 
   async queryMetadata(request: MetadataRequest) {
     this.queries.push(request);
@@ -81,6 +83,7 @@ export class FakeMetastore implements MetadataClient {
       blocks: [...blocks],
       newBlocksWait: this.newBlocksWait,
       memoryBytes: this.memoryBytes,
+      leftOut: this.leftOut,
     });
   }
 
@@ -89,6 +92,7 @@ export class FakeMetastore implements MetadataClient {
     if (this.failure) throw this.failure;
     return create(QueryMetadataLabelsResponseSchema, {
       newBlocksWait: this.newBlocksWait,
+      leftOut: this.leftOut,
       labelSets: this.labelSets.map((set) => ({
         labels: Object.entries(set).map(([name, value]) => ({ name, value })),
       })),

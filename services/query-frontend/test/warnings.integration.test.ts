@@ -101,6 +101,17 @@ describe("with fail_on_partial_response", () => {
   });
 });
 
+describe("a result that may lack a block which a rebuild has left out", () => {
+  const block = "01J2VJQPYDC160REPAD2VN88XP";
+  const fromIndex: Call = (client, options) => client.profileTypes(range, options);
+
+  it.each([...calls, { name: "profileTypes", call: fromIndex }])("has a warning: $name", async ({ call }) => {
+    test.metastore.leftOut = [{ object: { block, shard: 1 }, reason: "truncated" }];
+    expect(await warningsOf(call)).toMatchObject({ header: expect.stringContaining(`${block} (corrupt`) });
+    expect(test.corruptBlocks.list()).toMatchObject([{ reason: "truncated" }]);
+  });
+});
+
 describe("a result with clamped values", () => {
   beforeEach(() => {
     test.backend.handler = ({ queries = [] }) => {

@@ -150,6 +150,23 @@ export async function readBlock(
   }
 }
 
+/** Like {@link readBlock}, for an object whose size may have changed since it was listed. */
+export async function readBlockAfresh(
+  deps: Parameters<typeof readBlock>[0] & { readonly objectStore: Pick<ObjectStore, "head"> },
+  key: string,
+  signal: AbortSignal,
+): Promise<ReadOutcome> {
+  try {
+    const { sizeBytes } = await retry(() => deps.objectStore.head(key, signal), OBJECT_RETRIES, deps, signal);
+    return await readBlock(deps, { key, sizeBytes }, signal);
+  } catch (error) {
+    throwIfAborted(signal);
+    return error instanceof ObjectNotFoundError
+      ? { type: "gone" }
+      : rejected({ key, ...readRejection(error) });
+  }
+}
+
 /**
  * Checks the format of every block in the bucket, or of as many as it can until `stop` is aborted.
  *

@@ -3,6 +3,7 @@ import { rollupPeriodOf, kindOfLevel, targetKindOfLevel } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { BlockNote } from "./block-notes.ts";
+import { LEFT_OUT_PROBLEMS, type LeftOutBlock } from "./left-out-blocks.ts";
 import type { Job } from "./job-table.ts";
 import { type Tombstone, TOMBSTONE_CAUSES } from "../block-index/tombstone-records.ts";
 import type { Watermark } from "../block-index/tombstones.ts";
@@ -85,6 +86,23 @@ export function decodeNote(bytes: ByteReader): [id: string, note: BlockNote] {
   if (type === NOTE.solo) return [id, { type: "solo" }];
   if (type !== NOTE.quarantined) throw new DataLossError(`unknown note: type=${type}`);
   return [id, { type: "quarantined", reason: bytes.string(), sinceMs: bytes.integer() }];
+}
+
+export function encodeLeftOut(block: LeftOutBlock, out: ByteWriter): void {
+  const { id, tenant, reason, problem, shard, kind, sizeBytes, minTimeMs, maxTimeMs, sinceMs } = block;
+  for (const text of [id, tenant, reason]) out.string(text);
+  out.integer(LEFT_OUT_PROBLEMS.indexOf(problem));
+  for (const number of [shard, kind.storedLevel, sizeBytes, minTimeMs, maxTimeMs, sinceMs])
+    out.integer(number);
+}
+
+export function decodeLeftOut(bytes: ByteReader): LeftOutBlock {
+  const texts = { id: bytes.string(), tenant: bytes.string(), reason: bytes.string() };
+  const problem = LEFT_OUT_PROBLEMS[bytes.integer()];
+  if (problem === undefined) throw new DataLossError(`a block has an unknown problem: block=${texts.id}`);
+  const place = { shard: bytes.integer(), kind: kindOfLevel(bytes.integer()), sizeBytes: bytes.integer() };
+  const times = { minTimeMs: bytes.integer(), maxTimeMs: bytes.integer(), sinceMs: bytes.integer() };
+  return { ...texts, problem, ...place, ...times };
 }
 
 /** Returns an encoder that omits `replacements` if the previous tombstone has the same ones. */

@@ -6,6 +6,7 @@ import { ELEMENT, ElementHash, type DigestSum } from "../encoding/state-digest.t
 import { assertNever } from "@hearth/errors";
 import type { Deletions } from "../deletions/deletions.ts";
 import { BlockNotes, type BlockNote } from "./block-notes.ts";
+import { type LeftOutBlock, LeftOutBlocks } from "./left-out-blocks.ts";
 import { rollupSources, RollupTable } from "./rollups.ts";
 import {
   JobCounts,
@@ -32,6 +33,7 @@ export interface CompactionCapture {
    * compacted alone.
    */
   readonly notes: readonly (readonly [id: string, note: BlockNote])[];
+  readonly leftOut: readonly LeftOutBlock[];
   readonly tombstones: TombstonesCapture;
   readonly orphans: WatchCapture;
 }
@@ -85,6 +87,7 @@ export class Compaction {
   readonly waiting = new WaitingBlocks();
   readonly jobs = new JobTable();
   readonly notes = new BlockNotes();
+  readonly leftOut = new LeftOutBlocks();
   readonly tombstones = new Tombstones();
   readonly orphans = new OrphanWatch();
   readonly counts = new JobCounts();
@@ -179,7 +182,7 @@ export class Compaction {
   noteOrphans(notes: OrphanNotes, nowMs: number): OrphansNoted {
     const index = {
       // A rebuild may be about to register any object.
-      isKnown: (id: string) => this.isRebuilding || this.isKnown(id),
+      isKnown: (id: string) => this.isRebuilding || this.isKnown(id) || this.leftOut.get(id) !== undefined,
       remove: (ref: BlockRef) => this.tombstones.add(ref, nowMs, "orphan"),
     };
     return this.orphans.note(notes, index, nowMs);
@@ -200,6 +203,7 @@ export class Compaction {
     hash.begin(ELEMENT.compaction).integer(this.lastNumber).integer(this.rebuildRequests);
     hash.words(this.jobs.digest).words(this.notes.digest).words(this.tombstones.digest);
     sum.add(hash.end());
+    sum.add(this.leftOut.digest);
   }
 
   capture(): CompactionCapture {
@@ -208,6 +212,7 @@ export class Compaction {
       rebuildRequests: this.rebuildRequests,
       jobs: [...this.jobs.all()],
       notes: this.notes.all(),
+      leftOut: this.leftOut.all(),
       tombstones: this.tombstones.capture(),
       orphans: this.orphans.capture(),
     };
@@ -259,6 +264,12 @@ export class Compaction {
       case "forget-block":
         this.#forget(decision.block, now);
         return undefined;
+      case "leave-out": {
+        const { id } = decision.block;
+        const sinceMs = this.leftOut.get(id)?.sinceMs ?? now.wallMs;
+        if (!this.isKnown(id)) this.leftOut.set({ ...decision.block, sinceMs });
+        return undefined;
+      }
       case "request-rebuild":
         this.rebuildRequests++;
         return undefined;
@@ -461,11 +472,13 @@ export class Compaction {
     if (this.#index.has(ref.id) !== (cause === "partial")) return "the block has entered or left the index";
     this.#deleteTombstone(ref.id);
     this.orphans.forget(ref.id);
+    this.leftOut.delete(ref.id);
     this.tombstones.add(ref, now.logMs, cause, replacements);
     return undefined;
   }
 
   #forget(id: string, now: Now): void {
+    this.leftOut.delete(id);
     const block = this.#index.blockRef(id) ?? this.tombstones.get(id);
     if (!block) return;
     if (this.#index.has(id)) {
@@ -484,6 +497,7 @@ export class Compaction {
 
   #register(block: NewBlock, stampMs: number): void {
     this.orphans.forget(block.id);
+    this.leftOut.delete(block.id);
     if (!this.#index.add(block, stampMs)) return;
     const ref = refOf(block);
     this.waiting.add(ref);

@@ -1,13 +1,15 @@
-import type {
-  Decision as WireDecision,
-  Decision_Lease,
-  Decision_JobBackoff,
-  DecisionSchema,
-  JobClaim as WireClaim,
-  ObjectRef,
+import {
+  type Decision as WireDecision,
+  type Decision_Lease,
+  type Decision_JobBackoff,
+  type DecisionSchema,
+  type JobClaim as WireClaim,
+  type LeftOutBlock as WireLeftOutBlock,
+  LeftOutBlockSchema,
+  type ObjectRef,
 } from "@hearth/proto/hearth/metastore/v1";
 import { InvalidArgumentError, assertNever } from "@hearth/errors";
-import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import {
   type BlockMeta,
@@ -19,6 +21,7 @@ import {
 import { isUlid } from "@hearth/runtime";
 import { DROP_CAUSES, type Decision, type Lease, NOTES, WORKS } from "./decision.ts";
 import type { JobClaim, JobBackoff } from "./job-table.ts";
+import { LEFT_OUT_PROBLEMS, type LeftOutBlock } from "./left-out-blocks.ts";
 import { checkWireBlock, isTenant } from "../block-index/check-block.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import { TOMBSTONE_CAUSES } from "../block-index/tombstone-records.ts";
@@ -62,6 +65,8 @@ export function decisionToWire(
         value: { object: refToWire(ref), cause, replacements: [...replacements] },
       };
     }
+    case "leave-out":
+      return { case: "leaveOut", value: leftOutToWire(decision.block) };
     case "forget-block":
       return { case: "forgetBlock", value: decision.block };
     case "request-rebuild":
@@ -132,6 +137,13 @@ export function decisionFromWire({ kind }: WireDecision): Decision {
         replacements,
       };
     }
+    case "leaveOut": {
+      const { object, problem, reason, minTimeMs, maxTimeMs } = kind.value;
+      if (!object) throw new InvalidArgumentError("an object is missing");
+      const times = { minTimeMs: safeNumber(minTimeMs), maxTimeMs: safeNumber(maxTimeMs) };
+      const why = { problem: oneOf(LEFT_OUT_PROBLEMS, problem), reason };
+      return { type: "leave-out", block: { ...refFromWire(object), ...why, ...times } };
+    }
     case "forgetBlock":
       return { type: "forget-block", block: kind.value };
     case "requestRebuild":
@@ -170,6 +182,12 @@ export function refFromWire({ block, tenant, shard, level, sizeBytes }: ObjectRe
   if (!isUlid(block) || shard < 1 || !(kind.type === "segment" ? tenant === "" : isTenant(tenant)))
     throw new InvalidArgumentError("the place of an object is invalid");
   return { id: block, tenant, shard, kind, sizeBytes: safeNumber(sizeBytes) };
+}
+
+export function leftOutToWire(block: Omit<LeftOutBlock, "sinceMs">): WireLeftOutBlock {
+  const { problem, reason, minTimeMs, maxTimeMs } = block;
+  const times = { minTimeMs: BigInt(minTimeMs), maxTimeMs: BigInt(maxTimeMs) };
+  return create(LeftOutBlockSchema, { object: refToWire(block), problem, reason, ...times });
 }
 
 export function claimToWire({ job, token }: JobClaim): { job: bigint; token: bigint } {

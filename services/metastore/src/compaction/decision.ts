@@ -9,6 +9,7 @@
  */
 import type { BlockMeta, RollupPeriod, BlockKind } from "@hearth/block";
 import type { JobClaim, JobBackoff } from "./job-table.ts";
+import type { LeftOutBlock } from "./left-out-blocks.ts";
 import type { TombstoneCause } from "../block-index/tombstone-records.ts";
 import type { BlockRef } from "../block-index/block-ref.ts";
 
@@ -49,7 +50,9 @@ export type Decision =
       readonly cause: TombstoneCause;
       readonly replacements: readonly string[];
     }
-  /** Takes a block out of the index, or takes its tombstone away. Its object is not removed. */
+  /** Notes that a rebuild has left out an object, unless the index knows it. */
+  | { readonly type: "leave-out"; readonly block: Omit<LeftOutBlock, "sinceMs"> }
+  /** Forgets a registered, tombstoned or left-out block. Its object is not removed. */
   | { readonly type: "forget-block"; readonly block: string }
   /** Pauses compaction and retention until the index has been compared with the bucket. */
   | { readonly type: "request-rebuild" }

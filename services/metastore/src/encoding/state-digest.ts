@@ -146,6 +146,7 @@ export const ELEMENT = {
   deletion: 17,
   ownerClaim: 18,
   watermark: 19,
+  leftOutBlock: 24,
 } as const;
 
 function mixHigh(hash: number, word: number): number {

@@ -17,6 +17,7 @@ import {
 import type { Logger } from "@hearth/telemetry";
 import type { BlockRef } from "../block-index/block-ref.ts";
 import { OBJECT_RETRIES } from "../bucket/find-objects.ts";
+import { readBlockAfresh } from "../bucket/read-block.ts";
 import type { Decision } from "../compaction/decision.ts";
 import { planReleases } from "../planning/failed-jobs.ts";
 import { planDiscard } from "../planning/removals.ts";
@@ -98,9 +99,10 @@ export async function discardBlocks(
 ): Promise<number> {
   // An empty command checks that this node leads, and brings its state up to date.
   await deps.proposer.record([], signal);
-  const blocks = [...new Set(ids)].flatMap((id) => deps.state().index.blockRef(id) ?? []);
+  const { compaction, index } = deps.state();
+  const blocks = [...new Set(ids)].flatMap((id) => index.blockRef(id) ?? compaction.leftOut.get(id) ?? []);
   const discard = async (block: BlockRef): Promise<string | undefined> => {
-    const { decisions, refusal } = await judge(deps, block, signal);
+    const { decisions, refusal } = await (index.has(block.id) ? judge : judgeLeftOut)(deps, block, signal);
     if (decisions.length > 0) await deps.proposer.record(decisions, signal);
     if (refusal === undefined) deps.logger.warn("a block was discarded", { key: blockObjectKey(block) });
     return refusal && `block ${block.id} was not discarded, because ${refusal}`;
@@ -129,6 +131,28 @@ async function judge(deps: DiscardDeps, block: BlockRef, signal: AbortSignal): P
   // It may have been merged while we were reading it.
   if (!state.index.has(block.id)) return { decisions: [], refusal: "it has just left the index" };
   return { decisions: planDiscard(state, block, fault.kind) };
+}
+
+/** A block that a rebuild has left out is of use only if another rebuild can register it. */
+async function judgeLeftOut(deps: DiscardDeps, block: BlockRef, signal: AbortSignal): Promise<Verdict> {
+  const read = () => readBlockAfresh(deps, blockObjectKey(block), signal);
+  // One bad read is not enough to blame a block.
+  const outcome = await read().then((first) => (first.type === "read" ? first : read()));
+  const state = deps.state();
+  const problem = state.compaction.leftOut.get(block.id)?.problem;
+  if (!problem || state.compaction.isRebuilding)
+    return { decisions: [], refusal: "a rebuild of the index may register it: try again afterwards" };
+  if (outcome.type === "gone") return { decisions: planDiscard(state, block, "missing") };
+  if (outcome.type === "read" ? problem === "overlapping" : outcome.rejection.kind === "corrupt")
+    return { decisions: planDiscard(state, block, "corrupt") };
+  if (outcome.type === "read") {
+    const refusal = "it can be read, so the index is being rebuilt to register it";
+    return { decisions: [{ type: "request-rebuild" }], refusal };
+  }
+  const { kind, reason } = outcome.rejection;
+  return kind === "unreadable"
+    ? unreadable(reason)
+    : { decisions: [], refusal: `it is not corrupt: ${reason}` };
 }
 
 function unreadable(reason: string): Verdict {

@@ -6,10 +6,10 @@ import type { BlockRef } from "../block-index/block-ref.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import type { Decision } from "../compaction/decision.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
-import { type ReadOutcome, readBlock } from "../bucket/read-block.ts";
+import { type ReadOutcome, readBlock, readBlockAfresh } from "../bucket/read-block.ts";
 
 export interface HealingDeps {
-  readonly objectStore: Pick<ObjectStore, "getRange">;
+  readonly objectStore: Pick<ObjectStore, "getRange" | "head">;
   readonly proposer: Pick<CommandProposer, "record">;
   readonly state: () => MetastoreState;
   readonly clock: Clock;
@@ -25,6 +25,7 @@ const CONCURRENT_READS = 8;
  * Repairs what a fault has left behind in the index. Call this on the leader.
  *
  * - A block that was quarantined as missing is released once its object can be read.
+ * - A block that a rebuild left out as faulty causes another rebuild once it can be read.
  * - A rollup (a downsampled copy) whose object is lost or truncated is dropped, and so rebuilt.
  * - Watermarks (the latest creation times of removed blocks) from a clock that was ahead are
  *   lowered once the clock has been steady for a day.
@@ -42,6 +43,12 @@ export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void
     logger.info("a quarantined block can be read again, and is released", { block });
     decisions.push({ type: "note-block", block, note: "none", reason: "" });
   }
+  const faulty = compaction.leftOut.all().filter(({ problem }) => problem === "faulty");
+  const reread = (block: BlockRef) => readBlockAfresh(deps, blockObjectKey(block), signal);
+  const outcomes = await Array.fromAsync(
+    mapAhead(someOf(deps, faulty, READS.quarantined), CONCURRENT_READS, reread),
+  );
+  if (outcomes.some(({ type }) => type === "read")) decisions.push({ type: "request-rebuild" });
   const rollups = compaction.rollups.blocks().flatMap((id) => index.blockRef(id) ?? []);
   for await (const { block, outcome } of readSome(deps, rollups, READS.rollups, signal)) {
     const isLost =
@@ -64,10 +71,14 @@ function readSome(
   maxCount: number,
   signal: AbortSignal,
 ): AsyncIterable<{ block: string; outcome: ReadOutcome }> {
-  const start = Math.floor(deps.random.next() * blocks.length);
-  const chosen = [...blocks.slice(start), ...blocks.slice(0, start)].slice(0, maxCount);
-  return mapAhead(chosen, CONCURRENT_READS, async (ref) => ({
+  return mapAhead(someOf(deps, blocks, maxCount), CONCURRENT_READS, async (ref) => ({
     block: ref.id,
     outcome: await readBlock(deps, { key: blockObjectKey(ref), sizeBytes: ref.sizeBytes }, signal),
   }));
+}
+
+function someOf({ random }: HealingDeps, blocks: readonly BlockRef[], maxCount: number): readonly BlockRef[] {
+  if (blocks.length <= maxCount) return blocks;
+  const start = Math.floor(random.next() * blocks.length);
+  return [...blocks.slice(start), ...blocks.slice(0, start)].slice(0, maxCount);
 }

@@ -184,7 +184,7 @@ export function metastoreMetrics(registry: MetricRegistry) {
     ),
     quarantinedBlocks: gauge(
       "metastore_compaction_quarantined_blocks",
-      "Blocks excluded from compaction because their objects are missing or corrupt. Queries still read them.",
+      "Blocks excluded from compaction because their objects are missing or corrupt, and blocks that a rebuild has left out.",
     ),
     storageGrowth: gauge(
       "metastore_storage_daily_growth_bytes",

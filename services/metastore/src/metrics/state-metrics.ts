@@ -59,7 +59,7 @@ export class CompactionMetrics {
     this.#publishTombstones(compaction);
     this.#metrics.orphanCandidates.set(compaction.orphans.count);
     const quarantined = compaction.notes.all().filter(([, { type }]) => type === "quarantined");
-    this.#metrics.quarantinedBlocks.set(quarantined.length);
+    this.#metrics.quarantinedBlocks.set(quarantined.length + compaction.leftOut.count);
   }
 
   #publishEvents({ counts }: Compaction): void {

@@ -97,9 +97,12 @@ export function planRepair(state: State, ids: readonly string[]): Decision[] {
   return hasSources ? [{ type: "request-rebuild" }] : [];
 }
 
-/** Takes a faulty block out of the index. Its sources may then come back. */
+/** Takes a faulty block out of the index. Its sources, and what it barred, may then come back. */
 export function planDiscard(state: State, ref: BlockRef, fault: "corrupt" | "missing"): Decision[] {
-  const repair = planRepair(state, [ref.id]);
+  const { compaction, index } = state;
+  const mayBarOthers = index.has(ref.id) && ref.kind.type !== "rollup";
+  const hasBarred = mayBarOthers && compaction.leftOut.all().some(({ problem }) => problem !== "faulty");
+  const repair: Decision[] = hasBarred ? [{ type: "request-rebuild" }] : planRepair(state, [ref.id]);
   if (fault === "corrupt" || ref.kind.type === "rollup")
     return [{ type: "discard-object", ref, cause: "corrupt", replacements: [] }, ...repair];
   // A missing object may turn up again, intact. So it gets no tombstone, and we protect it from the

@@ -103,8 +103,13 @@ async function releaseBlocks(
     throw new InvalidArgumentError("blocks: name the blocks to discard, since their data will be deleted");
   }
   if (discard) return discards.request(ids, signal);
-  const decisions = await reader.read(signal, ({ compaction }) => planReleases(compaction.notes, ids));
-  let count = decisions.length;
+  const { decisions, leftOutCount } = await reader.read(signal, ({ compaction: { notes, leftOut } }) => ({
+    decisions: planReleases(notes, ids),
+    leftOutCount: ids.length === 0 ? leftOut.count : ids.filter((id) => leftOut.get(id)).length,
+  }));
+  let count = decisions.length + leftOutCount;
+  // Only a rebuild can tell whether a block that was left out can be registered now.
+  if (leftOutCount > 0) decisions.push({ type: "request-rebuild" });
   // Even an empty command checks that this node leads, and that it owns the bucket.
   for (let start = 0; start === 0 || start < decisions.length; start += MAX_IDS)
     count -= (await proposer.record(decisions.slice(start, start + MAX_IDS), signal)).skipped.length;

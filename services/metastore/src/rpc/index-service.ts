@@ -104,6 +104,7 @@ async function getBlocks(
   return reader.read(signal, (state) => {
     const blocks = [...new Set(request.ids)].flatMap((id) => state.index.get(id) ?? []);
     const tombstones = request.ids.filter((id) => state.compaction.tombstones.has(id));
-    return create(GetBlocksResponseSchema, { tombstones, blocks: blocks.map(blockMetaToWire) });
+    const leftOut = request.ids.filter((id) => state.compaction.leftOut.get(id));
+    return create(GetBlocksResponseSchema, { tombstones, leftOut, blocks: blocks.map(blockMetaToWire) });
   });
 }

@@ -28,6 +28,7 @@ import {
   type MetadataQuery,
   type MatchingBlock,
 } from "../state/metadata-query.ts";
+import { leftOutToWire } from "../compaction/decision-codec.ts";
 import type { Reader } from "../state-reader.ts";
 import { blocksResponse, WireBlocks } from "./blocks-response.ts";
 
@@ -44,6 +45,9 @@ const CACHE_BYTES = 16 * 2 ** 20;
 
 /** Larger responses are built one after another, so that few half-built ones are in memory. */
 const LARGE_BYTES = 2 ** 20;
+
+/** A response names no more of the blocks that a rebuild has left out. */
+const MAX_LEFT_OUT = 20;
 
 /** How long a query runs before it lets commands and other queries run. */
 const SLICE_MS = 5;
@@ -75,14 +79,18 @@ export function metadataQueryService(deps: {
         },
         maxMemoryBytes: Number(request.maxMemoryBytes) || Infinity,
       };
-      const { matching, deleted, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({
-        matching: queryMetadata(index, deletions.scopes, query),
-        deleted: request.tenants.flatMap((tenant) => {
-          const ms = tenantDeletedMs(deletions.table.ofTenant(tenant));
-          return ms > 0 ? [[tenant, BigInt(ms)] as const] : [];
+      const { matching, deleted, newBlocksWait, leftOut } = await deps.reader.read(
+        signal,
+        ({ index, deletions, compaction }) => ({
+          leftOut: compaction.leftOut.concerning(query, MAX_LEFT_OUT).map(leftOutToWire),
+          matching: queryMetadata(index, deletions.scopes, query),
+          deleted: request.tenants.flatMap((tenant) => {
+            const ms = tenantDeletedMs(deletions.table.ofTenant(tenant));
+            return ms > 0 ? [[tenant, BigInt(ms)] as const] : [];
+          }),
+          newBlocksWait: deps.newBlocksWait(),
         }),
-        newBlocksWait: deps.newBlocksWait(),
-      }));
+      );
       const slicer = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, waitToResume });
       const blocks = await slicer.finish(matching, signal);
       deps.segmentReads.note(blocks);
@@ -97,6 +105,7 @@ export function metadataQueryService(deps: {
         memoryBytes: BigInt(memoryBytes),
         hasEbpf: blocks.some(({ hasEbpf }) => hasEbpf),
         newBlocksWait,
+        leftOut,
         tenantsDeletedMs: Object.fromEntries(deleted),
       };
     },
@@ -104,13 +113,18 @@ export function metadataQueryService(deps: {
       const waitToResume = (): Promise<void> => scheduler.wait(fairnessKeyOf(request.tenants));
       if (hasPattern(request)) await waitToResume();
       const query = { ...decodeQuery(request), labelNames: request.labelNames };
-      const { listing, newBlocksWait } = await deps.reader.read(signal, ({ index, deletions }) => ({
-        listing: queryLabels(index, deletions.scopes, query),
-        newBlocksWait: deps.newBlocksWait(),
-      }));
+      const { listing, newBlocksWait, leftOut } = await deps.reader.read(
+        signal,
+        ({ index, deletions, compaction }) => ({
+          leftOut: compaction.leftOut.concerning(query, MAX_LEFT_OUT).map(leftOutToWire),
+          listing: queryLabels(index, deletions.scopes, query),
+          newBlocksWait: deps.newBlocksWait(),
+        }),
+      );
       const slicer = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, waitToResume });
       const { labelSets, mayBeDeleted } = await slicer.finish(listing, signal);
       return create(QueryMetadataLabelsResponseSchema, {
+        leftOut,
         labelSets: await slicer.finish(encodeLabelSets(labelSets), signal),
         mayBeDeleted,
         newBlocksWait,

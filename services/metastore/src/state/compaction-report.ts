@@ -174,12 +174,14 @@ const NO_BLOCKS = {
 };
 
 function quarantinedBlocks({ index, compaction }: MetastoreState): QuarantinedBlock[] {
-  return compaction.notes.all().flatMap(([id, note]) => {
+  const registered = compaction.notes.all().flatMap(([id, note]) => {
     const block = note.type === "quarantined" ? index.get(id) : undefined;
     return block && note.type === "quarantined"
       ? [{ block, reason: note.reason, sinceMs: note.sinceMs }]
       : [];
   });
+  const leftOut = compaction.leftOut.all().map((block) => ({ ...block, block }));
+  return [...registered, ...leftOut];
 }
 
 function tombstoneReport({ tombstones }: Compaction, toWall: (logMs: number) => number): TombstoneReport {

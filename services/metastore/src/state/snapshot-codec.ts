@@ -6,9 +6,11 @@
 import { DataLossError, UnsupportedVersionError } from "@hearth/errors";
 import {
   decodeJob,
+  decodeLeftOut,
   decodeNote,
   decodeWatermark,
   encodeJob,
+  encodeLeftOut,
   encodeNote,
   encodeWatermark,
   tombstoneDecoder,
@@ -76,6 +78,8 @@ const FRAME = {
    * Holds, per shard and block kind, the latest creation time of a block that was removed for good.
    */
   watermarks: 19,
+  /** Lists the blocks that rebuilds of the index have left out. */
+  leftOutBlocks: 24,
 } as const;
 
 /**
@@ -172,6 +176,9 @@ export class StateDecoder {
         return;
       case FRAME.blockNotes:
         this.#compaction.restoreNote(...decodeNote(bytes));
+        return;
+      case FRAME.leftOutBlocks:
+        this.#compaction.leftOut.set(decodeLeftOut(bytes));
         return;
       case FRAME.tombstones:
         this.#compaction.tombstones.restore(this.#tombstones(bytes));
@@ -282,11 +289,13 @@ function* encodeCompaction({
   rebuildRequests,
   jobs,
   notes,
+  leftOut,
   tombstones,
 }: CompactionCapture): Generator<Uint8Array> {
   yield* frames(FRAME.compaction, [lastNumber, rebuildRequests], (value, out) => out.integer(value));
   yield* frames(FRAME.jobs, jobs, encodeJob);
   yield* frames(FRAME.blockNotes, notes, encodeNote);
+  yield* frames(FRAME.leftOutBlocks, leftOut, encodeLeftOut);
   yield* frames(FRAME.tombstones, tombstones.all(), tombstoneEncoder());
   yield* frames(FRAME.watermarks, tombstones.watermarks, encodeWatermark);
 }

@@ -12,6 +12,7 @@ import { DAY_MS } from "@hearth/runtime/time-units";
 import { TOMBSTONE_CAUSES } from "../../src/block-index/tombstone-records.ts";
 import { type Decision, DROP_CAUSES, type NewJob, NOTES } from "../../src/compaction/decision.ts";
 import { claimOf, type JobClaim } from "../../src/compaction/job-table.ts";
+import { LEFT_OUT_PROBLEMS } from "../../src/compaction/left-out-blocks.ts";
 import { encodeClaimBucket, encodeNoteOrphans, STATE_VERSION } from "../../src/state/command-codec.ts";
 import type { CommandResult } from "../../src/state/metastore-state.ts";
 import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
@@ -102,6 +103,8 @@ const [missing, shared] = [blockOf(3), blockOf(0)];
 run.register(missing, shared);
 decide({ type: "request-rebuild" }, ...dropsOf([kept], "expired"));
 decide({ type: "forget-block", block: missing.id });
+for (const problem of LEFT_OUT_PROBLEMS)
+  decide({ type: "leave-out", block: { ...blockOf(1), problem, reason: "a bad crc" } });
 for (const cause of TOMBSTONE_CAUSES)
   decide({
     type: "discard-object",

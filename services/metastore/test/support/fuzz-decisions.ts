@@ -67,6 +67,10 @@ export function arbitraryDecision(
       cause: any(...TOMBSTONE_CAUSES),
       replacements: some([...index.blockRefs()]),
     },
+    {
+      type: "leave-out",
+      block: { ...any(...refs), minTimeMs: 0, maxTimeMs: 1, problem: "faulty", reason: "why" },
+    },
     { type: "forget-block", block: any(...refs).id },
     // Few decisions fit during a rebuild, so most of the time there should be none.
     any<Decision>({ type: "request-rebuild" }, finish, finish, finish),

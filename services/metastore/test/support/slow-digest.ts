@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter } from "@hearth/columns";
+import { hashLeftOut } from "../../src/compaction/left-out-blocks.ts";
 import { hashNote } from "../../src/compaction/block-notes.ts";
 import { hashJob } from "../../src/compaction/job-table.ts";
 import { hashTombstone, hashWatermark } from "../../src/block-index/tombstones.ts";
@@ -37,7 +38,8 @@ function deletionsOf({ lastNumber, deletions }: StateCapture["deletions"]): Hash
 }
 
 function compactionOf(compaction: StateCapture["compaction"]): HashWords[] {
-  return [...jobsOf(compaction), ...orphansOf(compaction.orphans)];
+  const leftOut = compaction.leftOut.map((block) => hashLeftOut(new ElementHash(), block));
+  return [...jobsOf(compaction), ...leftOut, ...orphansOf(compaction.orphans)];
 }
 
 function orphansOf({ sinceMs, candidates }: StateCapture["compaction"]["orphans"]): HashWords[] {

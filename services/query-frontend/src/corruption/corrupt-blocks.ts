@@ -85,7 +85,7 @@ export class CorruptBlocks {
   /** Drops the blocks that hold data of `tenant`. The queries of other tenants list them again. */
   forget(tenant: string): void {
     for (const [id, { meta }] of this.#blocks)
-      if (meta.datasets.some((dataset) => meta.stringTable[dataset.tenant] === tenant))
+      if ([meta, ...meta.datasets].some((part) => meta.stringTable[part.tenant] === tenant))
         this.#blocks.delete(id);
   }
 
@@ -106,8 +106,8 @@ export class CorruptBlocks {
     const { clock, metadata, openBucket } = this.#deps;
     const { id, shard } = meta;
     const lookUp = (signal: AbortSignal) => metadata.getBlocks({ ids: [id] }, signal);
-    const { blocks } = await withTimeLimit(RECHECK_LIMIT, clock, lookUp, stop);
-    if (blocks.length === 0) return true;
+    const { blocks, leftOut } = await withTimeLimit(RECHECK_LIMIT, clock, lookUp, stop);
+    if (blocks.length === 0) return leftOut.length === 0;
     const bucket = await openBucket();
     const tenant = meta.stringTable[meta.tenant] ?? "";
     const key = blockObjectKey({ id, shard, tenant, kind: kindOfLevel(meta.level) });

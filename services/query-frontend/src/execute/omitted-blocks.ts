@@ -79,10 +79,10 @@ const MAX_NAMES = 3;
  * Builds the warning that tells the caller which data is missing from the result. The warning only
  * mentions data that belongs to the caller's own tenants.
  */
-export function omissionWarning(blocks: readonly OmittedBlock[]): string {
+export function omissionWarning(blocks: readonly Pick<OmittedBlock, "meta" | "isMissing">[]): string {
   const named = blocks.slice(0, MAX_NAMES).map(({ meta, isMissing }) => {
     const services = servicesByTenant(meta).flatMap(({ services }) => services);
-    return `${meta.id} (${isMissing ? "missing" : "corrupt"}, services: ${shortened(services)})`;
+    return `${meta.id} (${isMissing ? "missing" : "corrupt"}, services: ${shortened(services) || "unknown"})`;
   });
   const rest = blocks.length > MAX_NAMES ? ` and ${blocks.length - MAX_NAMES} more` : "";
   return `the result is incomplete: some data cannot be read, in block ${named.join(", ")}${rest}. Operators: see /corrupt-blocks for how to recover it`;

@@ -29,6 +29,7 @@ import {
 } from "./backend-calls.ts";
 import { fetchOverlaps, hideOverlaps, type OverlapDeps } from "./overlaps.ts";
 import { joinLabelLists, type LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
+import { reportLeftOut } from "./left-out-blocks.ts";
 import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } from "./omitted-blocks.ts";
 
 /** Runs queries over a fixed set of blocks. */
@@ -259,6 +260,7 @@ export class QueryAttempt {
     if (response.newBlocksWait) warnings.addUnregistered(this.#deps.limitsFor(tenants));
     for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs))
       this.#calls.tenantsDeletedMs.set(tenant, ms);
+    await reportLeftOut(this.#deps, response.leftOut, { tenants, warnings, signal });
     const found = await this.#inTimeSlices(plannedBlocks(response, sections));
     this.#calls.countFetched(tenants, "metastore", response.packedBlocks.length);
     return { blocks: found.filter((block) => isInScope(block, scope)), hasEbpf: response.hasEbpf };

@@ -19,6 +19,7 @@ import {
   RollupsUnusable,
 } from "./backend-calls.ts";
 import { LabelCache, type LabelQuery } from "./label-cache.ts";
+import { reportLeftOut } from "./left-out-blocks.ts";
 import { type PlanReader, QueryAttempt } from "./query-attempt.ts";
 
 /**
@@ -155,6 +156,7 @@ export class QueryExecutor {
         this.#deps.metadata.queryMetadataLabels(request, limit.signal),
       );
       if (response.newBlocksWait) warnings.addUnregistered(this.#deps.limitsFor(scope.tenants));
+      await reportLeftOut(this.#deps, response.leftOut, { tenants: scope.tenants, warnings, signal });
       return response.mayBeDeleted ? undefined : response.labelSets;
     } catch (error) {
       throw queryError(error, limit.signal);

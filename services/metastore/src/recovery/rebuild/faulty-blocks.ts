@@ -3,10 +3,19 @@
  * it stems from). The rebuild may still drop such a block from the index without an operator's
  * consent, provided that the index shows in another way that no profiles are lost.
  */
-import { mayHaveReplaced, compareKinds, isBelowMaxLevel, nextKind, SegmentSet } from "@hearth/block";
+import {
+  type BlockMeta,
+  mayHaveReplaced,
+  compareKinds,
+  isBelowMaxLevel,
+  nextKind,
+  SegmentSet,
+} from "@hearth/block";
 import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
-import type { BlockRef, BlockSummary } from "../../block-index/block-ref.ts";
+import { type BlockRef, type BlockSummary, refOf } from "../../block-index/block-ref.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
+import type { Decision } from "../../compaction/decision.ts";
+import type { LeftOutBlock } from "../../compaction/left-out-blocks.ts";
 import { chooseBlocks } from "./choose-blocks.ts";
 import type { FoundBlock } from "./read-shard.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
@@ -141,6 +150,35 @@ export function mayOverlap(block: FoundBlock, faulty: BlockRef): boolean {
     block.oldestMs <= ulidTimeMs(faulty.id) &&
     (compareKinds(block.kind, faulty.kind) <= 0 || mayHaveReplaced(block, faulty))
   );
+}
+
+/** The distributor accepts profiles from this far in the future, by default. */
+const FUTURE_MS = 10 * 60_000;
+
+/**
+ * The key of an object tells only when its newest segment was written. Profiles can be pushed at any
+ * time after they were recorded, so it may have some from any earlier time.
+ */
+export function leaveOutFaulty({ reason, ...block }: BlockRef & { readonly reason: string }): Decision {
+  const times = { minTimeMs: 0, maxTimeMs: ulidTimeMs(block.id) + FUTURE_MS };
+  return leaveOut({ ...refOf(block), ...times, problem: "faulty", reason });
+}
+
+/** @param barredBy - a faulty block that it may duplicate. Without one, it overlaps another. */
+export function leaveOutIntact(meta: BlockMeta, barredBy: string | undefined): Decision {
+  const block = { ...refOf(meta), minTimeMs: meta.minTimeMs, maxTimeMs: meta.maxTimeMs };
+  if (barredBy === undefined)
+    return leaveOut({
+      ...block,
+      problem: "overlapping",
+      reason: "a later block has only some of its profiles",
+    });
+  return leaveOut({ ...block, problem: "barred", reason: `it may duplicate the faulty block ${barredBy}` });
+}
+
+function leaveOut(block: Omit<LeftOutBlock, "sinceMs">): Decision {
+  const reason = `left out of the index: ${block.reason.slice(0, 200)}`.toWellFormed();
+  return { type: "leave-out", block: { ...block, reason } };
 }
 
 function rowsOf(block: Pick<BlockSummary, "datasets"> | undefined, tenant: string): number {

@@ -1,5 +1,6 @@
 /** The steps of a rebuild that need the blocks of all shards in the index. */
 import { ulidTimeMs } from "@hearth/runtime";
+import { missingBlocks } from "../../bucket/find-objects.ts";
 import { expiredBlocks } from "../../planning/expiry.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
 import { restoreRollups } from "./restore-rollups.ts";
@@ -7,7 +8,9 @@ import { restoreRollups } from "./restore-rollups.ts";
 /** One Raft command drops no more blocks than this, so that it is quick to apply. */
 const BATCH = 500;
 
-export async function finishIndex(run: RebuildRun, _: { readonly sinceMs: number }): Promise<void> {
+export async function finishIndex(run: RebuildRun, { sinceMs }: { readonly sinceMs: number }): Promise<void> {
+  // An ordinary start keeps the warnings, since an object may be away only for a moment.
+  if (sinceMs === 0) await forgetRemoved(run);
   await dropExpired(run);
   if (!run.hasUnreadable) await restoreRollups(run);
 }
@@ -38,4 +41,11 @@ export async function dropExpired(run: RebuildRun): Promise<void> {
       run.signal,
     );
   }
+}
+
+/** Forgets the blocks that were left out, and that an operator has since moved out of the bucket. */
+async function forgetRemoved(run: RebuildRun): Promise<void> {
+  const { leftOut } = run.deps.state().compaction;
+  const gone = await missingBlocks(run.deps.objectStore, leftOut.all(), run.signal);
+  await run.record(gone.flatMap(({ id }) => (leftOut.get(id) ? [{ type: "forget-block", block: id }] : [])));
 }

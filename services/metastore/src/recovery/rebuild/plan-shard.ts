@@ -11,6 +11,8 @@ import {
   indexSources,
   intactSources,
   laterMerge,
+  leaveOutFaulty,
+  leaveOutIntact,
   mayOverlap,
   repeatedMerges,
   type SourcesOf,
@@ -23,7 +25,7 @@ import type { RebuildRun } from "./rebuild-run.ts";
 export interface ShardPlan {
   /**
    * Takes blocks out of the index. A corrupt block gets its tombstone in the same step, or a
-   * repeated rebuild would register it again.
+   * repeated rebuild would register it again. The blocks that are left out are noted too.
    */
   readonly departures: readonly Decision[];
   readonly additions: Addition[];
@@ -76,6 +78,8 @@ class ShardPlanner {
   readonly #rejections = new Map<string, Rejection>();
   /** The IDs of the blocks that leave the index. */
   readonly #forgotten = new Set<string>();
+  /** The blocks that are neither registered nor replaced, each with a block that bars it, if any. */
+  readonly #leftOut = new Map<FoundBlock, string | undefined>();
   readonly #additions: Addition[] = [];
   readonly #discards = new Map<string, Decision & { type: "discard-object" }>();
 
@@ -115,7 +119,7 @@ class ShardPlanner {
       return discard?.cause === "corrupt" ? discard : { type: "forget-block", block };
     });
     return {
-      departures,
+      departures: [...departures, ...(await this.#planLeftOut())],
       additions: this.#additions,
       discards: [...this.#discards.values()].filter(({ cause }) => cause !== "corrupt"),
     };
@@ -325,7 +329,21 @@ class ShardPlanner {
     if (index.has(block.id)) this.#forgotten.add(block.id);
     if (isReplaced && isCorrupt) this.#noteRestored(block);
     if (isReplaced) this.#discard(block, isCorrupt ? "corrupt" : "replaced", replacements);
-    else this.#run.hasLeftovers = true;
+    else this.#leaveOut(block, replacements);
+  }
+
+  /** @param barring - the faulty blocks that `block` may duplicate. */
+  #leaveOut(block: FoundBlock, barring: ReadonlySet<string>): void {
+    this.#leftOut.set(block, [...barring][0]);
+    this.#run.hasLeftovers = true;
+  }
+
+  async #planLeftOut(): Promise<Decision[]> {
+    const describe = async ([block, barredBy]: [FoundBlock, string | undefined]) =>
+      leaveOutIntact((await this.#run.readAgain(block)).meta, barredBy);
+    const intact = await Array.fromAsync(mapAhead(this.#leftOut, CONCURRENT_META_READS, describe));
+    for (const block of this.#leftOut.keys()) this.#run.release(block);
+    return [...this.#content.unusable.map(leaveOutFaulty), ...intact];
   }
 
   /**
@@ -346,7 +364,7 @@ class ShardPlanner {
           this.#discard(block, "replaced", rejection.replacements);
       } else if (staying.size < named.length) {
         this.#forgotten.add(id);
-        this.#run.hasLeftovers = true;
+        this.#leaveOut(block, rejection.replacements);
       }
     }
   }
@@ -356,7 +374,7 @@ class ShardPlanner {
     const added = new Set(this.#additions.map(({ block }) => block));
     for (const block of this.#content.blocks) {
       yield;
-      if (!added.has(block)) this.#run.release(block);
+      if (!added.has(block) && !this.#leftOut.has(block)) this.#run.release(block);
     }
   }
 

@@ -27,6 +27,8 @@ export interface ShardContent {
    * `restoreRollups` finds them valid, and merges of sources that have all expired or were deleted.
    */
   readonly unwanted: BlockRef[];
+  /** Objects that the index doesn't know, and whose metadata cannot be used. */
+  readonly unusable: (BlockRef & Pick<ObjectRejection, "reason">)[];
 }
 
 /**
@@ -35,7 +37,7 @@ export interface ShardContent {
  */
 export async function readShard(run: RebuildRun, differences: readonly BlockRef[]): Promise<ShardContent> {
   const { index } = run.deps.state();
-  const content: ShardContent = { blocks: [], faulty: [], unwanted: [] };
+  const content: ShardContent = { blocks: [], faulty: [], unwanted: [], unusable: [] };
   await readInto(content, run, differences);
   const { shard } = differences[0]!;
   const read = new Set(
@@ -83,6 +85,8 @@ async function readInto(content: ShardContent, run: RebuildRun, blocks: readonly
       });
     if (readFailure && (readFailure.kind === "unreadable" || !compaction.isKnown(block.id)))
       run.noteProblem(readFailure);
+    if (readFailure && readFailure.kind !== "unreadable" && !compaction.isKnown(block.id))
+      content.unusable.push({ ...block, reason: readFailure.reason });
   }
 }
 

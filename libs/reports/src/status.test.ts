@@ -22,6 +22,27 @@ describe("describeCluster", () => {
     ]);
   });
 
+  it.each([
+    { others: "PROCESS_STATE_UNREACHABLE", want: "has lost its majority: 1 of 3 nodes running" },
+    { others: "PROCESS_STATE_NOT_READY", want: "has no leader, and may have lost its majority" },
+  ] as const)("says that the metastore $want, and counts no blocks", ({ others, want }) => {
+    const components = ["metastore"];
+    const text = textOf({
+      processes: [
+        { name: "node-0", components, state: others },
+        { name: "node-1", components, state: others },
+        {
+          name: "node-2",
+          components,
+          state: "PROCESS_STATE_NOT_READY",
+          problem: "the metastore has no leader",
+        },
+      ],
+    });
+    expect(text).toContain(want);
+    expect(text).toContain("Blocks: unknown");
+  });
+
   it("names the senders whose pushes are rejected", () => {
     const sender = { reason: "no_credentials", address: "10.0.0.7", count: "3", lastTimeMs: "1000" };
     expect(textOf({ rejected: { nowMs: "6000", senders: [sender] } })).toMatch(

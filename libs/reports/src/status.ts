@@ -8,6 +8,7 @@ import type { Server } from "./server.ts";
 import { arrivalsProblem } from "./text/arrivals.ts";
 import {
   clusterProblem,
+  hasLeader,
   describeRejectedSender,
   describeStorage,
   isReady,
@@ -107,7 +108,9 @@ export function describeCluster(cluster: Cluster): Block[] {
     paragraph(describeStorage(cluster)),
     paragraph(
       `Received: ${formatNumber(acceptedProfilesPerSecond)} profiles/s. Queried: ${formatNumber(readsPerSecond)} reads/s. ` +
-        `Blocks: ${formatCount(blocks)}, and ${formatCount(waitingSegments)} segments wait for compaction.`,
+        (hasLeader(cluster)
+          ? `Blocks: ${formatCount(blocks)}, and ${formatCount(waitingSegments)} segments wait for compaction.`
+          : "Blocks: unknown without the metastore’s leader."),
     ),
     ...describeRejections(cluster),
   ];

@@ -351,6 +351,7 @@ function groupProblem(
     return "this node was removed from the metastore's group, which works without it: stop it, or empty its directories and start it again to rejoin";
   if (leader === undefined && memberStatus === "unreached")
     return "the metastore has a leader, but this node does not hear from it: check that the other nodes can reach the address in -metastore.raft.server-id";
+  // `hearth status` looks for the first words.
   if (leader === undefined)
     return `the metastore has no leader: if this lasts, start the nodes that are down, since more than half must run. ${LOST_MAJORITY}`;
   const lag = status.commitIndex - status.appliedIndex;

@@ -1,4 +1,4 @@
-import { isReady, type Cluster } from "@hearth/reports/text/health";
+import { hasLeader, isReady, type Cluster } from "@hearth/reports/text/health";
 import { formatBytes, formatCount, formatNanos, formatNumber } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 
@@ -12,7 +12,7 @@ interface Stage {
   readonly unit: string;
   /** Returns NaN if there is nothing to measure. */
   readonly measure: (point: Point) => number | undefined;
-  readonly facts: (point: Point) => Record<string, string>;
+  readonly facts: (point: Point, cluster: Cluster) => Record<string, string>;
   /** The components of Hearth whose readiness is shown, keyed by the text to display. */
   readonly components: Record<string, string>;
 }
@@ -40,9 +40,9 @@ const STAGES: readonly Stage[] = [
     title: "Compacted",
     unit: "in the segment queue",
     measure: (point) => point.waitingSegments,
-    facts: ({ oldestWaitingSeconds = 0, blocks = 0 }) => ({
+    facts: ({ oldestWaitingSeconds = 0, blocks = 0 }, cluster) => ({
       Oldest: oldestWaitingSeconds ? formatNanos(oldestWaitingSeconds * 1e9) : "–",
-      Blocks: formatCount(blocks),
+      Blocks: hasLeader(cluster) ? formatCount(blocks) : "–",
     }),
     components: { Workers: "compaction-worker" },
   },
@@ -72,7 +72,7 @@ export function Stages({ cluster }: { readonly cluster: Cluster }): VNode {
           </p>
           <Sparkline values={[...points, current].map((point) => measure(point) ?? 0)} />
           <dl>
-            {Object.entries(facts(current)).map(([label, value]) => (
+            {Object.entries(facts(current, cluster)).map(([label, value]) => (
               <div key={label}>
                 <dt>{label}</dt>
                 <dd>{value}</dd>

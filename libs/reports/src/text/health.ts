@@ -81,6 +81,8 @@ export function clusterProblem({
 }: Cluster): string | undefined {
   // A process that is missing, unreachable or a metastore is usually why others are not ready.
   if (missingComponents.length > 0) return `No ${missingComponents[0]} is running`;
+  const leaderless = leaderProblem(processes);
+  if (leaderless) return leaderless;
   const failing =
     processes.find(({ state }) => state === "PROCESS_STATE_UNREACHABLE") ??
     processes.find((each) => !isReady(each) && each.components?.includes("metastore")) ??
@@ -99,6 +101,23 @@ export function clusterProblem({
     ({ lastTimeMs }) => Number(rejected.nowMs) - Number(lastTimeMs) < RECENT_REJECTION_MS,
   );
   return isRejecting ? "Some pushes are rejected for their credentials" : undefined;
+}
+
+/** Only the metastore's leader reports the blocks and the backlog of compaction. */
+export function hasLeader({ processes = [] }: Cluster): boolean {
+  return processes.some(({ isMetastoreLeader }) => isMetastoreLeader);
+}
+
+/** Without a leader, most processes are not ready, and naming one of them would mislead. */
+function leaderProblem(processes: readonly Json<Process>[]): string | undefined {
+  const nodes = processes.filter(({ components }) => components?.includes("metastore"));
+  if (hasLeader({ processes }) || nodes.some(isReady)) return undefined;
+  const upCount = nodes.filter(({ state }) => state !== "PROCESS_STATE_UNREACHABLE").length;
+  if (nodes.length > 1 && 2 * upCount <= nodes.length)
+    return `The metastore has lost its majority: ${upCount} of ${nodes.length} nodes running`;
+  // We may not see all nodes, and those that have lost their disks do run.
+  const isLeaderless = nodes.some(({ problem }) => problem?.includes("the metastore has no leader"));
+  return isLeaderless ? "The metastore has no leader, and may have lost its majority" : undefined;
 }
 
 type RejectedSender = NonNullable<NonNullable<Cluster["rejected"]>["senders"]>[number];

@@ -68,6 +68,14 @@ export class Connection implements Transport, AsyncDisposable {
     }
   };
 
+  /**
+   * Bypasses the breaker, which also opens for a process that runs, but answers `unavailable`. Use
+   * this to ask a process for its state.
+   */
+  get direct(): Transport {
+    return this.#transport;
+  }
+
   readonly stream: Transport["stream"] = (...call) => this.#transport.stream(...call);
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -28,7 +28,9 @@ export async function discoverProcesses(context: ProcessContext): Promise<Discov
       continue;
     }
     const pool = await context.openPool(address);
-    sources.push(() => membersOf(pool).map((member) => ({ component, ...member })));
+    sources.push(() =>
+      pool.members.map((member) => ({ component, address: member.address.id, transport: member.direct })),
+    );
   }
   return { processes: () => sources.flatMap((source) => source()), unaddressed };
 }

@@ -19,6 +19,7 @@ import { ServerApi } from "../client/server-api.ts";
 import { DEFAULT_URL, urlVariable } from "../client/server-variables.ts";
 import { EXIT, stopSignal } from "../command.ts";
 import { defineCommand, usageError } from "../define-command.ts";
+import { timeOf } from "../settings/time-flag.ts";
 
 export type DeleteTask =
   | {
@@ -191,16 +192,6 @@ async function findAddress(
 }
 
 /** A deletion cannot be undone, so its times must not depend on when the command runs. */
-function timeOf(flag: string, text = "0"): number {
-  const timeMs = /^\d+$/u.test(text)
-    ? Number(text)
-    : /^\d{4}-\d{2}-\d{2}T/u.test(text)
-      ? Date.parse(text)
-      : NaN;
-  if (Number.isNaN(timeMs)) throw usageError(`${flag} is neither RFC 3339 nor Unix milliseconds: ${text}`);
-  return timeMs;
-}
-
 /** Returns the finished deletion, or undefined if we did not see it finish. */
 async function waitForDeletion(
   number: bigint,

@@ -7,11 +7,14 @@ import {
   type Maintenance,
   verifyBucket,
   type VerifyCounts,
+  type VerifyScope,
 } from "@hearth/standalone/commands/maintenance";
 import { EXIT } from "../command.ts";
+import { usageError } from "../define-command.ts";
 import type { Terminal } from "../output/terminal.ts";
 import { maintenanceFields, maintenanceSchemas, maintenanceTarget } from "../settings/command-settings.ts";
 import { settingsCommand } from "../settings/settings-command.ts";
+import { timeOf } from "../settings/time-flag.ts";
 
 const schemas = {
   ...maintenanceSchemas,
@@ -21,6 +24,18 @@ const schemas = {
       default: 50 << 20,
       doc: "How many bytes to read from the bucket per second, such as 10MiB. 0: no limit.",
     }),
+    tenant: setting.string({ flag: "tenant", default: "", doc: "Check only the blocks of this tenant." }),
+    from: setting.string({
+      flag: "from",
+      default: "",
+      doc: "Check only blocks with profiles from this time on, in RFC 3339 or Unix milliseconds.",
+    }),
+    to: setting.string({ flag: "to", default: "", doc: "Check only blocks with profiles before this time." }),
+    startAfter: setting.string({
+      flag: "start-after",
+      default: "",
+      doc: "Resume after this key, which an earlier run printed with its progress or when it was stopped.",
+    }),
   }),
 };
 
@@ -28,35 +43,50 @@ export const run = settingsCommand({
   description:
     "Reads every block, and checks it against its checksums and the index. It names the tenants, services and times that are affected. It is safe to run while servers use the bucket.",
   schemas,
-  relevant: [...maintenanceFields, schemas.verify.fields.bytesPerSecond],
+  relevant: [...maintenanceFields, ...Object.values(schemas.verify.fields)],
   examples: [
     "# The bucket of the server that runs on this machine",
     "storage verify",
     "storage verify -rate-limit=10MiB --json",
+    "storage verify -tenant=acme -from=2026-03-01T00:00:00Z -to=2026-04-01T00:00:00Z",
   ],
   notes: [
     "Exit codes: 0 all blocks are intact, 2 invalid settings, 3 some are corrupt, missing or unreadable.",
   ],
   stopMessage: "stopped",
   run(settings, context) {
-    const work = (maintenance: Maintenance) =>
-      verify(maintenance, settings.verify.bytesPerSecond, context.terminal);
+    const { from, to, ...rest } = settings.verify;
+    const options = {
+      ...rest,
+      startMs: from ? timeOf("-from", from) : 0,
+      endMs: to ? timeOf("-to", to) : Infinity,
+    };
+    if (options.startMs >= options.endMs) throw usageError("-from must be before -to");
+    if (rest.startAfter && !rest.startAfter.endsWith("/block.bin"))
+      throw usageError("-start-after is not the key of a block");
+    const work = (maintenance: Maintenance) => verify(maintenance, options, context.terminal);
     return maintain(maintenanceTarget(settings, context), context.host.stderr, work, context.stop);
   },
 });
 
-async function verify(maintenance: Maintenance, bytesPerSecond: number, terminal: Terminal): Promise<number> {
+async function verify(
+  maintenance: Maintenance,
+  { bytesPerSecond, ...scope }: VerifyScope & { readonly bytesPerSecond: number },
+  terminal: Terminal,
+): Promise<number> {
   const { clock, signal } = maintenance;
   const index = maintenance.indexLocation === "absent" ? undefined : await maintenance.openIndex();
   if (!index) terminal.warn("there is no running server and no index, so missing blocks go unnoticed");
   const progress = terminal.longProgress(clock);
   const problems: BlockProblem[] = [];
   const kinds = new Map<BlockProblem["kind"], number>();
+  let resumeKey = "";
   const observer = {
-    onProgress: ({ blockCount, sizeBytes, totalBytes }: VerifyCounts) =>
-      progress(
-        `checked ${plural(blockCount, "block")}, ${formatBytes(sizeBytes)} of ${formatBytes(totalBytes)}`,
-      ),
+    onProgress({ blockCount, sizeBytes, totalBytes, lastKey }: VerifyCounts) {
+      resumeKey = lastKey;
+      const sizes = `${formatBytes(sizeBytes)} of ${formatBytes(totalBytes)}`;
+      progress(`checked ${plural(blockCount, "block")}, ${sizes}${lastKey && `, up to ${lastKey}`}`);
+    },
     onProblem(problem: BlockProblem) {
       kinds.set(problem.kind, (kinds.get(problem.kind) ?? 0) + 1);
       if (terminal.isJson) problems.push(problem);
@@ -64,7 +94,13 @@ async function verify(maintenance: Maintenance, bytesPerSecond: number, terminal
     },
   };
   const limit = new RateLimit(bytesPerSecond || Infinity, clock);
-  const { blockCount, sizeBytes } = await verifyBucket({ ...maintenance, ...observer, index, limit }, signal);
+  const deps = { ...maintenance, ...observer, index, limit };
+  const { blockCount, sizeBytes } = await verifyBucket(deps, scope, signal).catch((error: unknown) => {
+    // A run that resumes will not report these again.
+    for (const problem of problems) terminal.note(describe(problem).trimEnd());
+    if (resumeKey) terminal.note(`To resume, run the same command with -start-after=${resumeKey}`);
+    throw error;
+  });
   // Objects that the metastore's index does not list can be normal, such as the output of a running
   // compaction.
   const isIntact = [...kinds.keys()].every((kind) => kind === "unregistered");

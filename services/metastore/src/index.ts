@@ -5,5 +5,10 @@ export { MetastoreService } from "./service.ts";
 export { expectReadableBucket } from "./bucket/read-block.ts";
 export { expectReadableFiles } from "./node-files.ts";
 export { OUTAGE_RETRIES } from "./bucket/find-objects.ts";
-export { type BlockProblem, verifyBucket, type VerifyCounts } from "./bucket/verify-bucket.ts";
+export {
+  type BlockProblem,
+  verifyBucket,
+  type VerifyCounts,
+  type VerifyScope,
+} from "./bucket/verify-bucket.ts";
 export { hasPeers } from "@hearth/raft-node";

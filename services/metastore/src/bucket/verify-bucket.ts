@@ -1,10 +1,16 @@
 import type { Client } from "@connectrpc/connect";
-import { type BlockMeta, blockMetaFromWire, type DatasetMeta, verifyBlock } from "@hearth/block";
+import {
+  type BlockMeta,
+  blockMetaFromWire,
+  type DatasetMeta,
+  type TimeSpan,
+  verifyBlock,
+} from "@hearth/block";
 import { blockObjectKey, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
 import type { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { type Clock, mapAhead, type Random, type RateLimit, retry } from "@hearth/runtime";
 import { refFromWire } from "../compaction/decision-codec.ts";
-import { parseBlockKey, readRejection } from "./read-block.ts";
+import { CONCURRENT_META_READS, parseBlockKey, readBlock, readRejection } from "./read-block.ts";
 import { listBlockObjects, OBJECT_RETRIES, OUTAGE_RETRIES } from "./find-objects.ts";
 
 export interface VerifyDeps {
@@ -23,6 +29,15 @@ export interface VerifyCounts {
   blockCount: number;
   sizeBytes: number;
   totalBytes: number;
+  /** All blocks up to this key are done, so that a later run can start after it. */
+  lastKey: string;
+}
+
+/** Selects the blocks that have profiles of a tenant in `[startMs, endMs)`. */
+export interface VerifyScope extends TimeSpan {
+  /** Empty for all tenants. */
+  readonly tenant: string;
+  readonly startAfter: string;
 }
 
 export interface BlockProblem {
@@ -47,30 +62,68 @@ type Fault = Pick<BlockProblem, "kind" | "reason"> & { readonly meta?: BlockMeta
 const CONCURRENT_BLOCKS = 8;
 
 /**
- * Checks every block against its checksums and the index. It changes nothing, and compaction may go
- * on meanwhile. Problems of objects that are about to be removed are not reported.
+ * Checks the blocks against their checksums and the index, in the order of their keys. It changes
+ * nothing, and compaction may go on meanwhile. Problems of objects that are about to be removed are
+ * not reported.
  *
  * @throws if the bucket cannot be listed or the index cannot be read.
  */
-export async function verifyBucket(deps: VerifyDeps, signal: AbortSignal): Promise<VerifyCounts> {
-  const counts = { blockCount: 0, sizeBytes: 0, totalBytes: 0 };
+export async function verifyBucket(
+  deps: VerifyDeps,
+  scope: VerifyScope,
+  signal: AbortSignal,
+): Promise<VerifyCounts> {
+  const counts = { blockCount: 0, sizeBytes: 0, totalBytes: 0, lastKey: scope.startAfter };
   const objects = await registeredObjects(deps, signal);
-  for await (const { key, sizeBytes } of listBlockObjects(deps, signal)) {
-    if (!parseBlockKey(key)) continue;
-    objects.set(key, { ...objects.get(key), stored: sizeBytes });
-    counts.totalBytes += sizeBytes;
+  for await (const { key, sizeBytes } of listBlockObjects(deps, signal))
+    if (parseBlockKey(key)) objects.set(key, { ...objects.get(key), stored: sizeBytes });
+  const wanted: [string, Sizes][] = [];
+  const select = async (key: string) => ({
+    key,
+    isWanted: await mayBeInScope(deps, scope, key, objects.get(key)!, signal),
+  });
+  const keys = [...objects.keys()].filter((key) => key > scope.startAfter).sort();
+  for await (const { key, isWanted } of mapAhead(keys, CONCURRENT_META_READS, select)) {
+    if (isWanted) wanted.push([key, objects.get(key)!]);
+    if (isWanted) counts.totalBytes += objects.get(key)!.stored ?? 0;
     deps.onProgress(counts);
   }
-  const check = async ([key, sizes]: [string, Sizes]): Promise<BlockProblem | undefined> => {
-    const fault = await faultOf(deps, key, sizes, signal);
+  const check = async ([key, sizes]: [string, Sizes]) => {
+    const first = await faultOf(deps, key, sizes, signal);
+    // An operator may remove a block on our word, so one bad read is not enough to blame it.
+    const fault = first?.kind === "corrupt" ? await faultOf(deps, key, sizes, signal) : first;
+    return { key, sizes, problem: fault && (await problemOf(deps, scope, { key, ...fault }, signal)) };
+  };
+  for await (const { key, sizes, problem } of mapAhead(wanted, CONCURRENT_BLOCKS, check)) {
+    if (problem) deps.onProblem(problem);
     counts.blockCount++;
     counts.sizeBytes += sizes.stored ?? 0;
+    counts.lastKey = key;
     deps.onProgress(counts);
-    return fault && problemOf(deps, key, fault, signal);
-  };
-  for await (const problem of mapAhead(objects, CONCURRENT_BLOCKS, check))
-    if (problem) deps.onProblem(problem);
+  }
   return counts;
+}
+
+/** Goes by the key and the object's metadata. If that cannot be read, the index decides later. */
+async function mayBeInScope(
+  deps: VerifyDeps,
+  scope: VerifyScope,
+  key: string,
+  { stored }: Sizes,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { tenant } = parseBlockKey(key)!;
+  const isOwn = scope.tenant === "" || scope.tenant === tenant;
+  if (!isOwn && tenant !== undefined) return false;
+  if (stored === undefined || (isOwn && scope.startMs === 0 && scope.endMs === Infinity)) return true;
+  const outcome = await readBlock(deps, { key, sizeBytes: stored }, signal);
+  return outcome.type !== "read" || isInScope(outcome.meta, scope);
+}
+
+function isInScope({ datasets }: BlockMeta, { tenant, startMs, endMs }: VerifyScope): boolean {
+  return datasets.some(
+    (one) => (tenant === "" || one.tenant === tenant) && one.minTimeMs < endMs && one.maxTimeMs >= startMs,
+  );
 }
 
 async function registeredObjects(deps: VerifyDeps, signal: AbortSignal): Promise<Map<string, Sizes>> {
@@ -123,8 +176,8 @@ async function faultOf(
 /** Asks the index again, because the block may have been registered or merged since we began. */
 async function problemOf(
   deps: VerifyDeps,
-  key: string,
-  { kind, reason, meta }: Fault,
+  scope: VerifyScope,
+  { key, kind, reason, meta }: Fault & { readonly key: string },
   signal: AbortSignal,
 ): Promise<BlockProblem | undefined> {
   const ask = async () => deps.index?.getBlocks({ ids: [parseBlockKey(key)!.id] }, { signal });
@@ -133,6 +186,7 @@ async function problemOf(
   // The problem is gone if the block is about to be removed, if an unregistered block is now in the
   // index, or if a missing one has left it.
   if (tombstones.length > 0 || kind === (registered ? "unregistered" : "missing")) return undefined;
+  if (registered && !meta && !isInScope(registered, scope)) return undefined;
   const block = meta ?? registered;
   const affected = (block?.datasets ?? []).map(({ tenant, service, minTimeMs, maxTimeMs }) => ({
     tenant,

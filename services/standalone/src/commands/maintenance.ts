@@ -18,6 +18,7 @@ export {
   verifyBucket,
   type BlockProblem,
   type VerifyCounts,
+  type VerifyScope,
 } from "@hearth/metastore";
 
 export interface MaintenanceTarget {

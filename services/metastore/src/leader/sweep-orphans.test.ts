@@ -257,6 +257,21 @@ describe("a sweep", () => {
     expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 3, noted: 1 });
   });
 
+  it("keeps an object while a block that may have replaced it is in quarantine", async () => {
+    const fixture = await Fixture.old();
+    const source = fixture.segment();
+    const output = fixture.output(source);
+    fixture.register(output.meta);
+    await fixture.put(source, output);
+    const { state } = fixture.stateMachine;
+    applyDecisions(
+      state,
+      [{ type: "note-block", block: output.meta.id, note: "quarantined", reason: "" }],
+      state.now,
+    );
+    expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 2, needed: 1 });
+  });
+
   it.each([
     { name: "keeps an object from before the watch", atMs: START_MS - 1, want: { old: 1 } },
     { name: "notes an object from the start of the watch", atMs: START_MS, want: { noted: 1 } },

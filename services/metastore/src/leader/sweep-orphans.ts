@@ -246,7 +246,8 @@ function report(
 /**
  * Leaves out the objects that may be the last copy of their profiles. If the bucket was restored
  * from an older copy, it has blocks that the index dropped when they were merged, and lacks the
- * results of those merges. So we spare an orphan if a missing block may have replaced it.
+ * results of those merges. So we spare an orphan if a missing or quarantined block may have
+ * replaced it.
  */
 async function withoutNeeded(
   { clock, objectStore, state }: SweepDeps,
@@ -261,8 +262,9 @@ async function withoutNeeded(
       signal,
     );
     const merged = later.filter(({ kind }) => kind.type !== "segment" && kind.type !== "rollup");
-    const missing = await missingBlocks(objectStore, merged, signal);
-    for (const orphan of own) if (missing.some((block) => mayHaveReplaced(block, orphan))) needed.add(orphan);
+    const quarantined = merged.filter(({ id }) => state().compaction.notes.isQuarantined(id));
+    const faulty = quarantined.concat(await missingBlocks(objectStore, merged, signal));
+    for (const orphan of own) if (faulty.some((block) => mayHaveReplaced(block, orphan))) needed.add(orphan);
   }
   return orphans.filter((orphan) => !needed.has(orphan));
 }

@@ -51,6 +51,7 @@ export {
   ObjectExistsError,
   type ObjectInfo,
   ObjectNotFoundError,
+  type ListEntry,
   type ObjectStore,
   ObjectUnreadableError,
   putIfAbsent,

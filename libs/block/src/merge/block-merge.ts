@@ -2,7 +2,7 @@ import { Arena, heap, type Memory } from "@hearth/columns";
 import { compileDeletion, type CompiledDeletion, type DataDeletion } from "../deletions/data-deletion.ts";
 import { DataLossError, invariant } from "@hearth/errors";
 import { copyOfRows, type SamplePage } from "@hearth/profile";
-import { releaseBytes, throwIfAborted } from "@hearth/runtime";
+import { mapAhead, releaseBytes, throwIfAborted } from "@hearth/runtime";
 import { type BlockMeta, type DatasetMeta, isUnmerged, type SectionKind } from "../block-meta.ts";
 import { BlockWriter, type OpenDataset } from "../block-writer.ts";
 import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts";
@@ -194,8 +194,8 @@ export class BlockMerge<Sink extends ByteSink> {
 
   /** The metastore's index lacks a block's lineage, so we read it from the block's object. */
   async #fetchOrigins(): Promise<void> {
-    for (const [id, source] of this.#sources) {
-      if (source.kind.type === "segment") continue;
+    const fetchOrigin = async (source: BlockMeta): Promise<void> => {
+      const { id } = source;
       const fetch = () => fetchBlockMeta(this.#readers.get(id)!, source, this.#signal);
       try {
         // As for datasets, one bad read is not enough to blame a block.
@@ -204,7 +204,9 @@ export class BlockMerge<Sink extends ByteSink> {
       } catch (error) {
         this.#recordFault(id, error);
       }
-    }
+    };
+    const merged = [...this.#sources.values()].filter(({ kind }) => kind.type !== "segment");
+    await Array.fromAsync(mapAhead(merged, DEFAULT_MAX_READS, fetchOrigin));
   }
 
   /**

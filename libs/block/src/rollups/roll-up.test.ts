@@ -1,9 +1,11 @@
+import { yieldToEventLoop } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import { downsampledBlock, readSubsamples, readSums, rollupOf } from "../../test/support/downsampled.ts";
-import type { StoredBlock } from "../../test/support/merge-fixture.ts";
+import { never, sourceOf, type StoredBlock } from "../../test/support/merge-fixture.ts";
 import type { SectionKind } from "../block-meta.ts";
+import { MemoryPartSink, rollUp } from "../index.ts";
 import { sumOf } from "../subsamples/retained-samples.ts";
 import { FaultySourcesError } from "../merge/faulty-sources-error.ts";
 import { rollupPeriodOf, kindOfLevel } from "../block-kind.ts";
@@ -41,6 +43,29 @@ function corrupt(kind: SectionKind): StoredBlock {
 }
 
 describe("rollUp", () => {
+  it("reads each small dataset once, and those of several services at a time", async () => {
+    const rows = ROWS.slice(0, 20).map((row, i) => ({
+      ...row,
+      labels: { ...row.labels, service_name: `s${i}` },
+    }));
+    const { meta, reader } = sourceOf(downsampledBlock(rows, 1));
+    const reads = { count: 0, running: 0, most: 0 };
+    const read: typeof reader.read = async (...range) => {
+      reads.count++;
+      reads.most = Math.max(reads.most, ++reads.running);
+      await yieldToEventLoop();
+      reads.running--;
+      return reader.read(...range);
+    };
+    const job = { period: PERIOD, entropy: new Uint8Array(10), memoryBytes: 2 ** 30 };
+    await rollUp(
+      { ...job, sources: [{ meta, reader: { read } }], openSink: () => new MemoryPartSink() },
+      never,
+    );
+    // The last read fetches the block's metadata.
+    expect(reads).toMatchObject({ count: 21, most: 8 });
+  });
+
   it("has each profile of its period once, from any shard, with or without subsamples", async () => {
     const edges = [-1, 0, HOUR_MS - 1, HOUR_MS].map((offsetMs, i) => rowOf(200 + i, offsetMs));
     const old = downsampledBlock([...edges, ...ROWS.slice(90)], 2, { shard: 2, isOld: true });

@@ -34,6 +34,7 @@ import {
 } from "../sums/summed-rows.ts";
 import { encodeSummedRows, type SummedKind } from "../sums/summed-section.ts";
 import {
+  fetchServicesAhead,
   readSourceSamples,
   readSourceRows,
   type RollupSource,
@@ -80,7 +81,8 @@ export async function rollUp<Sink extends ByteSink>(
     )
     .filter(({ meta }) => meta.minTimeMs < period.endMs && meta.maxTimeMs >= period.startMs)
     .sort((a, b) => a.meta.minTimeMs - b.meta.minTimeMs || (a.block < b.block ? -1 : 1));
-  for (const datasets of Map.groupBy(all, ({ meta }) => meta.service).values())
+  const services = Map.groupBy(all, ({ meta }) => meta.service).values();
+  for await (const datasets of fetchServicesAhead(services, input.memoryBytes, signal))
     await new ServiceRollup(datasets, input, signal).writeTo(writer);
   if (writer.datasets.length === 0 || writer.datasets.some(namesProblem)) return undefined;
   const timeMs = Math.max(...sources.map(({ meta }) => ulidTimeMs(meta.id)));

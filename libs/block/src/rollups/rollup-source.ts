@@ -1,6 +1,6 @@
 import { Arena } from "@hearth/columns";
 import type { SeriesIndex } from "@hearth/labels";
-import { throwIfAborted } from "@hearth/runtime";
+import { mapAhead, Semaphore, throwIfAborted } from "@hearth/runtime";
 import type { Symbols } from "@hearth/symbols";
 import { type DatasetMeta, hasSection, PROFILE_TYPE_LABEL } from "../block-meta.ts";
 import { decodeSubsamples, fetchRetainedSamples } from "../subsamples/subsamples-section.ts";
@@ -49,6 +49,49 @@ interface SourceSamples {
  * samples, and `downsample` later reduces them in a way that cancels errors.
  */
 const OVERSAMPLING_FACTOR = 16;
+
+/** The services whose datasets we hold at a time, and the requests that may be under way for them. */
+const AHEAD = { services: 8, requests: 32 };
+/** The share of the job's memory that those datasets may take. */
+const AHEAD_SHARE = 1 / 16;
+/** A larger dataset is mostly samples, which a rollup doesn't need. */
+const MAX_WHOLE_BYTES = 256 << 10;
+
+/**
+ * Yields the datasets of each service, with the small ones already in memory. A rollup reads four or
+ * five parts of each dataset, one after another. With thousands of small services, it would spend
+ * nearly all its time waiting for the bucket.
+ */
+export function fetchServicesAhead(
+  services: Iterable<readonly RollupSource[]>,
+  memoryBytes: number,
+  signal: AbortSignal,
+): AsyncIterable<RollupSource[]> {
+  const requests = new Semaphore(AHEAD.requests);
+  let hasFailed = false;
+  const fetchWhole = async (source: RollupSource): Promise<RollupSource> => {
+    const { offset: start, sizeBytes } = source.meta;
+    // The first read of a part will meet the failure again, and report it.
+    const bytes = hasFailed
+      ? undefined
+      : await source.reader.read(start, sizeBytes, signal).catch(() => undefined);
+    hasFailed ||= !bytes;
+    if (!bytes) return source;
+    // Each part gets a copy, as it would from the bucket.
+    const read = async (offset: number, length: number) =>
+      new Uint8Array(bytes.subarray(offset - start, offset - start + length));
+    return { ...source, reader: { read } };
+  };
+  return mapAhead(services, AHEAD.services, (sources) => {
+    let freeBytes = (AHEAD_SHARE * memoryBytes) / AHEAD.services;
+    const fetch = async (source: RollupSource): Promise<RollupSource> => {
+      if (source.meta.sizeBytes > Math.min(freeBytes, MAX_WHOLE_BYTES)) return source;
+      freeBytes -= source.meta.sizeBytes;
+      return requests.run(() => fetchWhole(source), signal);
+    };
+    return Promise.all(sources.map(fetch));
+  });
+}
 
 /** @throws {FaultySourcesError} if the source is missing, corrupt or unreadable. */
 export function readSourceRows(

@@ -6,6 +6,7 @@ import {
   parseDebugInfoPrefix,
   type ObjectStore,
 } from "@hearth/object-store";
+import { mapAhead } from "@hearth/runtime";
 import { DAY_MS } from "@hearth/runtime/time-units";
 
 import {
@@ -24,6 +25,9 @@ import { MAX_UPLOAD_MS } from "./debug-info-store.ts";
  * allows for clocks that disagree.
  */
 const ABANDONED_MS = 2 * MAX_UPLOAD_MS;
+
+/** Removing a file takes about ten requests, which must follow each other. */
+const CONCURRENT_FOLDERS = 32;
 
 /** All times are in Unix milliseconds. */
 export interface SweepRules {
@@ -65,14 +69,16 @@ export async function* sweepTenant(
   rules: SweepRules,
   signal: AbortSignal,
 ): AsyncGenerator<Removal> {
-  for await (const { buildId, entries } of listFolders(bucket, tenant, signal)) {
+  const sweep = async ({ buildId, entries }: ListedFolder): Promise<Removal | undefined> => {
     const folder = new BuildFolder(bucket, { tenant, buildId }, signal);
-    if ((await planRemoval(folder, entries, rules)).entries.length === 0) continue;
+    if ((await planRemoval(folder, entries, rules)).entries.length === 0) return undefined;
     // The listing may be minutes old by now, and the file may have been used or replaced since.
     const removal = await planRemoval(folder, await folder.entries(), rules);
     await folder.remove(removal.entries);
-    yield removal;
-  }
+    return removal;
+  };
+  for await (const removal of mapAhead(listFolders(bucket, tenant, signal), CONCURRENT_FOLDERS, sweep))
+    if (removal) yield removal;
 }
 
 async function planRemoval(

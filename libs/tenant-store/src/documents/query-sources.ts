@@ -1,5 +1,11 @@
 import { mayCover, type DeletionInForce } from "@hearth/block/deletions";
-import { ASYNC_QUERIES_PREFIX, ObjectNotFoundError, type ObjectStore } from "@hearth/object-store";
+import {
+  ASYNC_QUERIES_PREFIX,
+  ObjectNotFoundError,
+  type ListEntry,
+  type ObjectStore,
+} from "@hearth/object-store";
+import { mapAhead } from "@hearth/runtime";
 import * as z from "zod";
 
 /** The last part of the key under which an asynchronous query stores its {@link QuerySources}. */
@@ -46,19 +52,25 @@ export function isOutdatedBy(sources: QuerySources, deletion: DeletionInForce): 
   return mayCover(deletion, { ...sources, valuesOf });
 }
 
+/** A query has about four objects, of which we read one. */
+const CONCURRENT_ENTRIES = 64;
+
 /** Removes the objects of all asynchronous queries that may contain deleted profiles. */
 export async function removeOutdatedQueries(
   bucket: ObjectStore,
   deletionsOf: (tenant: string) => readonly DeletionInForce[],
   signal: AbortSignal,
 ): Promise<void> {
-  for await (const entry of bucket.list(ASYNC_QUERIES_PREFIX, {}, signal)) {
-    if (entry.type !== "object" || !entry.key.endsWith(`.${SOURCES_NAME}`)) continue;
+  const removeIfOutdated = async (entry: ListEntry): Promise<void> => {
+    if (entry.type !== "object" || !entry.key.endsWith(`.${SOURCES_NAME}`)) return;
     const sources = await readSources(bucket, entry.key, signal);
-    if (!sources?.tenants.flatMap(deletionsOf).some((deletion) => isOutdatedBy(sources, deletion))) continue;
+    if (!sources?.tenants.flatMap(deletionsOf).some((deletion) => isOutdatedBy(sources, deletion))) return;
     // The `.sources` object is listed and deleted last, so the next call finds a query that was
     // only half removed.
     for await (const part of bucket.list(entry.key.slice(0, -SOURCES_NAME.length), {}, signal))
       if (part.type === "object") await bucket.delete(part.key, signal);
-  }
+  };
+  await Array.fromAsync(
+    mapAhead(bucket.list(ASYNC_QUERIES_PREFIX, {}, signal), CONCURRENT_ENTRIES, removeIfOutdated),
+  );
 }

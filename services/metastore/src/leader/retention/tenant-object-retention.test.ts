@@ -105,3 +105,37 @@ describe("the sweep of tenants' objects", () => {
     await Promise.allSettled([running]);
   });
 });
+
+it.each([
+  {
+    what: "debug files",
+    expire: expireDebugInfoUntil,
+    keyOf: (n: number) => `debug-info/acme/${n}/finished.json`,
+  },
+  {
+    what: "ad hoc profiles",
+    expire: expireTenantObjectsUntil,
+    keyOf: (n: number) => `tenants/acme/ad-hoc/${n}`,
+  },
+])("64 expired $what are removed in fewer than 20 round trips", async ({ expire, keyOf }) => {
+  const clock = new ManualClock();
+  const stop = new AbortController();
+  const bucket = new MemoryObjectStore({ clock });
+  for (let n = 10; n < 74; n++) await bucket.put(keyOf(n), new Uint8Array(1), {}, stop.signal);
+  const deps = {
+    objectStore: new FaultyObjectStore(bucket, { clock, plan: () => ({ delayMs: 30 }) }),
+    clock,
+    logger: noopLogger,
+    retentionMsOf: () => HOUR_MS,
+    cutoffs: cutoffsOf(clock, 1),
+    deletionsOf: () => [],
+    lastDeletionNumber: () => 0,
+    mayCleanUp: async () => true,
+    onRemoved() {},
+  };
+  const running = expire(deps, 10 * HOUR_MS, stop.signal);
+  await clock.advance(10 * HOUR_MS + 19 * 30);
+  stop.abort();
+  await Promise.allSettled([running]);
+  expect(await Array.fromAsync(bucket.list("", {}, new AbortController().signal))).toEqual([]);
+});

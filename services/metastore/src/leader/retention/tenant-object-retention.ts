@@ -1,6 +1,6 @@
 import { tenantDeletedMs, type DeletionInForce } from "@hearth/block/deletions";
-import { type ObjectStore, parseTenantObjectKey, TENANTS_PREFIX } from "@hearth/object-store";
-import type { Clock } from "@hearth/runtime";
+import { type ListEntry, type ObjectStore, parseTenantObjectKey, TENANTS_PREFIX } from "@hearth/object-store";
+import { type Clock, mapAhead } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { sweepTenant, tenantsWithDebugInfo, usePrecisionMs } from "@hearth/tenant-store/debug-files";
 import type { Cutoffs } from "./cutoffs.ts";
@@ -51,6 +51,7 @@ export async function expireDebugInfoUntil(
 }
 
 const SWEEP_INTERVAL_MS = 24 * 3_600_000;
+const CONCURRENT_SWEEPS = 16;
 
 export interface TenantObjectRetentionDeps extends Omit<DebugInfoRetentionDeps, "onRemoved"> {
   /** Returns a number that changes whenever a deletion is requested. */
@@ -108,30 +109,30 @@ async function sweepIfDue(
 
 async function sweep(
   { objectStore, cutoffs, deletionsOf }: TenantObjectRetentionDeps,
-
   signal: AbortSignal,
 ): Promise<void> {
-  const findingCutoffs = new Map<string, number>();
-  for await (const entry of objectStore.list(TENANTS_PREFIX, {}, signal)) {
+  const tenantsWithFindings = new Set<string>();
+  const sweepObject = async (entry: ListEntry): Promise<void> => {
     const parsed = entry.type === "object" ? parseTenantObjectKey(entry.key) : undefined;
-    if (entry.type !== "object" || parsed === undefined) continue;
+    if (entry.type !== "object" || parsed === undefined) return;
     const { tenant, folder } = parsed;
-    const cutoffMs = cutoffs.beforeMs("retention_period", tenant);
-    if (folder === "findings") {
-      findingCutoffs.set(tenant, cutoffMs);
-      continue;
-    }
+    if (folder === "findings") return void tenantsWithFindings.add(tenant);
     const deletedMs = tenantDeletedMs(deletionsOf(tenant));
     if (
-      (folder === "ad-hoc" && entry.modifiedUnixMs < cutoffMs) ||
+      (folder === "ad-hoc" && entry.modifiedUnixMs < cutoffs.beforeMs("retention_period", tenant)) ||
       (await isDeletedObject(objectStore, { ...entry, folder }, deletedMs, signal))
     )
       await objectStore.delete(entry.key, signal);
-  }
-  for (const [tenant, cutoffMs] of findingCutoffs)
-    await sweepFindings(
-      objectStore,
-      { tenant, cutoffMs, deletions: deletionsOf(tenant), nowMs: cutoffs.beforeMs("clock") },
-      signal,
-    );
+  };
+  await Array.fromAsync(
+    mapAhead(objectStore.list(TENANTS_PREFIX, {}, signal), CONCURRENT_SWEEPS, sweepObject),
+  );
+  const sweepFindingsOf = (tenant: string): Promise<void> => {
+    const times = {
+      cutoffMs: cutoffs.beforeMs("retention_period", tenant),
+      nowMs: cutoffs.beforeMs("clock"),
+    };
+    return sweepFindings(objectStore, { tenant, deletions: deletionsOf(tenant), ...times }, signal);
+  };
+  await Array.fromAsync(mapAhead(tenantsWithFindings, CONCURRENT_SWEEPS, sweepFindingsOf));
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
+import { systemClock } from "@hearth/runtime";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { START_MS } from "../../../test/support/blocks.ts";
 import { idsOf, StoredState } from "../../../test/support/stored-state.ts";
@@ -82,10 +83,7 @@ describe.each(["period", "size"] as const)("after retention by %s, a rebuild", (
     };
     // A new size limit waits for a day.
     for (let days = rule === "size" ? 2 : 1; days > 0; days--) {
-      await updateCutoffs(
-        { ...deps, clock: { ...run.clock, nowMs: () => run.nowMs, monotonicMs: () => 0 } as never },
-        signal,
-      );
+      await updateCutoffs({ ...deps, clock: { ...systemClock, nowMs: () => run.nowMs } }, signal);
       if (days > 1) run.nowMs += DAY_MS;
     }
     await expireBlocks(deps, signal);
@@ -136,7 +134,10 @@ it("reads the metadata of each block from the bucket only once", async () => {
   await run.rollUp(HOURLY, START_MS, merged);
   run.loseIndex();
   const keys: string[] = [];
-  run.fault = ({ name, key }) => (name === "getRange" && keys.push(key), {});
+  run.fault = ({ name, key }) => {
+    if (name === "getRange") keys.push(key);
+    return {};
+  };
   expect(await run.rebuild()).toMatchObject({ listed: 6, blockCount: 2 });
   expect(keys).toHaveLength(6);
 });

@@ -25,7 +25,7 @@ export async function restoreRollups(run: RebuildRun): Promise<void> {
 
 function* unwantedRollups(run: RebuildRun): Stepwise<BlockRef[]> {
   const found: BlockRef[] = [];
-  for (const record of [...run.deps.state().compaction.tombstones.presentRecords()]) {
+  for (const record of Array.from(run.deps.state().compaction.tombstones.presentRecords())) {
     yield;
     if (record.kind.type === "rollup" && record.cause === "unwanted") found.push(...tombstonesIn([record]));
   }

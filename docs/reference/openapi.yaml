@@ -6821,6 +6821,10 @@ components:
           format: int64
           description: The process read this time when it described itself, in Unix milliseconds. That may
             have been half a minute ago.
+        indexProblem:
+          type: string
+          description: "Set by the metastore's leader while its index is behind the bucket: which profiles
+            queries may lack, why, and how far the recovery is."
     hearth.v1.ProcessState:
       type: string
       description: "- `PROCESS_STATE_UNREACHABLE`: The process does not respond. Only its name, components

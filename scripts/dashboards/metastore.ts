@@ -221,6 +221,14 @@ export const metastore: Dashboard = {
         queries: { "{{reason}}": ofLeader(series("pyroscope_metastore_index_orphans_left"), "reason") },
       },
       {
+        title: "Index behind the bucket",
+        shows: "How far back the index may lack acknowledged profiles.",
+        normal: "It is 0, except for moments after a start or an election.",
+        action: "Follow the runbook of HearthIndexBehindBucket.",
+        unit: "seconds",
+        queries: { behind: ofLeader(series("pyroscope_metastore_index_lag_seconds")) },
+      },
+      {
         title: "Rejected dead letters",
         shows: "The dead letters that each node could not register since it started.",
         normal: "The panel is empty.",

@@ -12,7 +12,7 @@ import {
   type Registration,
   type ValidBlock,
 } from "../../services/metastore/src/leader/proposals/block-registry.ts";
-import { isSettled } from "../../services/metastore/src/leader/dead-letters.ts";
+import { isSettled } from "../../services/metastore/src/recovery/catch-up/dead-letters.ts";
 import type { DeletionRequest } from "../../services/metastore/src/deletions/deletion.ts";
 import {
   encodeRegistration,
@@ -229,7 +229,7 @@ export class Metastore {
 
   /**
    * Periodically scans the bucket for dead letters and registers their segments, but only while
-   * `node` is the leader. This simulates the production `recoverDeadLetters`.
+   * `node` is the leader. This simulates the production `DeadLetters`.
    */
   *recoverUntilCrash(node: MetaNode): Steps<void> {
     for (;;) {

@@ -163,7 +163,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "dead letters removed after a rejection",
-    "services/metastore/src/leader/dead-letters.ts",
+    "services/metastore/src/recovery/catch-up/dead-letters.ts",
     'return !rejection || rejection.cause === "gone" || rejection.cause === "orphaned";',
     'return rejection?.cause !== "gone";',
   ),
@@ -244,7 +244,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "dead letters of removed orphans retried forever",
-    "services/metastore/src/leader/dead-letters.ts",
+    "services/metastore/src/recovery/catch-up/dead-letters.ts",
     'return !rejection || rejection.cause === "gone" || rejection.cause === "orphaned";',
     "return rejection === undefined;",
   ),

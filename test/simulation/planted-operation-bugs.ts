@@ -1,6 +1,7 @@
 import { COMPACTION, DELETIONS, LEADER, type PlantedBug, bug } from "./bug.ts";
 
-const REBUILD = "services/metastore/src/recovery/rebuild";
+const RECOVERY = "services/metastore/src/recovery";
+const REBUILD = `${RECOVERY}/rebuild`;
 
 /** These bugs show only after a restore, with a wrong clock, or with a mistyped period. */
 export const OPERATION_BUGS: readonly PlantedBug[] = [
@@ -70,6 +71,36 @@ export const OPERATION_BUGS: readonly PlantedBug[] = [
     `${COMPACTION}/compaction.ts`,
     "isRestored && this.#deletions",
     "false && this.#deletions",
+  ),
+  bug(
+    "gap: an index that was complete once stays so for the term",
+    `${RECOVERY}/completeness.ts`,
+    "this.leaseLeftMs > 0 &&",
+    "this.#lease?.from.term === term() &&",
+  ),
+  bug(
+    "gap: a follower's lease starts anew when it asks",
+    `${RECOVERY}/catch-up/catch-up.ts`,
+    "completeness.noteComplete(from, leaseLeftMs);",
+    "completeness.noteComplete(from, 20_000);",
+  ),
+  bug(
+    "gap: queries only warn, however much they lack",
+    `${RECOVERY}/completeness.ts`,
+    "return gap.endMs - gap.startMs > TOLERATED_MS &&",
+    "return false &&",
+  ),
+  bug(
+    "gap: a merged block has only the profiles of its last moment",
+    `${RECOVERY}/completeness.ts`,
+    'kind.type === "segment" ? timeMs : 0',
+    "timeMs",
+  ),
+  bug(
+    "gap: closed when the newest blocks are registered",
+    `${REBUILD}/rebuild-index.ts`,
+    "!isRecent(block)",
+    "false",
   ),
   bug(
     "clock: log time follows a clock that is ahead",

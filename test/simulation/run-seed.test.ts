@@ -28,5 +28,5 @@ it.each([
   { seed: 6791, name: "a start comes across a corrupt block beside an unknown segment" },
   { seed: 8820, name: "a copy of the bucket has a smaller merge with the time of a missing one" },
 ])("breaks no rule if $name", async ({ seed }) => {
-  await expect(operate(new World(seed, drawSwarm(seed)))).resolves.toBeUndefined();
+  await expect(operate(new World(seed, drawSwarm(seed)), false)).resolves.toBeUndefined();
 });

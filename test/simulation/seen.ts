@@ -89,6 +89,12 @@ export const MUST_BE_SEEN = {
   "profiles removed for their size": 100,
   "deletion corrected": 10,
   "profiles expired": 100,
+  "writer cut off from the leader": 200,
+  "leader cut off from the bucket": 200,
+  "new term during an outage": 100,
+  "query warned of a gap": 200,
+  "query failed for a gap": 200,
+  "last hour answered during a rebuild": 20,
 } as const;
 
 export type Sight = keyof typeof MUST_BE_SEEN;

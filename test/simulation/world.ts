@@ -23,6 +23,7 @@ export interface Streams {
   readonly pastDays: Dice;
   readonly memory: Dice;
   readonly operator: Dice;
+  readonly outages: Dice;
 }
 
 /**
@@ -54,6 +55,7 @@ export class World {
       pastDays: stream(8),
       memory: stream(9),
       operator: stream(10),
+      outages: stream(11),
     };
     this.swarm = swarm;
   }

@@ -169,6 +169,14 @@ groups:
         annotations:
           summary: "The metastore does not own its bucket, and rejects queries."
           runbook_url: docs/operations/runbooks.md#hearthbucketnotowned
+      - alert: HearthIndexBehindBucket
+        expr: |
+          min by (namespace, job) (pyroscope_metastore_index_lag_seconds{job=~".*hearth.*"}) > 300
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The metastore's index lacks stored profiles, so queries fail or are incomplete."
+          runbook_url: docs/operations/runbooks.md#hearthindexbehindbucket
       - alert: HearthDeadLetters
         expr: |
           sum by (namespace, job) (rate(pyroscope_segment_writer_store_metadata_dlq{job=~".*hearth.*"}[5m])) > 0

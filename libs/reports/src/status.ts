@@ -83,6 +83,7 @@ export function describeCluster(cluster: Cluster): Block[] {
   const { processes = [], notes = [], current = {} } = cluster;
   const problem = clusterProblem(cluster);
   const noteOf = (each: (typeof processes)[number]): string => {
+    if (!each.problem && each.indexProblem) return each.indexProblem;
     if (!each.problem) return processes.length > 1 ? (each.components?.join(", ") ?? "") : "";
     const first = processes.find((other) => other.problem === each.problem)!;
     return first === each ? each.problem : `the same problem as ${first.name}`;

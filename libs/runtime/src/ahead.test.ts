@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { mapAhead } from "./ahead.ts";
+import { mapAhead, mapUnordered } from "./ahead.ts";
 
 async function* numbers(count: number, seen: number[] = []): AsyncGenerator<number, void, undefined> {
   for (let number = 0; number < count; number++) {
@@ -52,5 +52,33 @@ describe("mapAhead", () => {
     };
     await expect(all(mapAhead(numbers(4), 4, work))).rejects.toThrow("one failed");
     expect(done).toEqual([0, 2, 3]);
+  });
+});
+
+describe("mapUnordered", () => {
+  it("goes on with its other slots while one item hangs", async () => {
+    const slow = Promise.withResolvers<number>();
+    const seen: number[] = [];
+    let [running, most] = [0, 0];
+    const work = async (number: number): Promise<number> => {
+      most = Math.max(most, ++running);
+      await (number === 0 ? slow.promise : settled());
+      running--;
+      return number;
+    };
+    for await (const number of mapUnordered([0, 1, 2, 3, 4, 5], 3, work))
+      if (seen.push(number) === 5) slow.resolve(0);
+    expect({ seen, most }).toEqual({ seen: [1, 2, 3, 4, 5, 0], most: 3 });
+  });
+
+  it("starts nothing after a failure, and throws it when the other items have ended", async () => {
+    const ended: number[] = [];
+    const work = async (number: number): Promise<void> => {
+      if (number === 1) throw new Error("failed");
+      await settled();
+      ended.push(number);
+    };
+    await expect(all(mapUnordered([0, 1, 2, 3], 2, work))).rejects.toThrow("failed");
+    expect(ended).toEqual([0]);
   });
 });

@@ -12,7 +12,6 @@ import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { compactionSettingsOf } from "./compaction/config.ts";
 import type { MetastoreSettings } from "./config.ts";
 import { writableBlockFormat, type BlockReaders } from "./leader/block-format.ts";
-import { recoverDeadLetters } from "./leader/dead-letters.ts";
 import { Discards } from "./leader/discards.ts";
 import { JobBroker } from "./leader/job-broker.ts";
 import { BucketOwnership, ownerOnlyReader } from "./leader/ownership/bucket-ownership.ts";
@@ -28,7 +27,10 @@ import {
   type RaftGroup,
   notLeader,
 } from "@hearth/raft-node";
-import { CatchUp, type CatchUpProgress, progressFile } from "./recovery/catch-up.ts";
+import { CatchUp, type CatchUpProgress } from "./recovery/catch-up/catch-up.ts";
+import { Completeness } from "./recovery/completeness.ts";
+import { DeadLetters } from "./recovery/catch-up/dead-letters.ts";
+import { progressFile } from "./recovery/catch-up/progress-file.ts";
 import { Rebuilds } from "./recovery/rebuild/rebuilds.ts";
 import { compactionAdminService, compactionService } from "./rpc/compaction-services.ts";
 import { deletionService } from "./rpc/deletion-service.ts";
@@ -95,6 +97,7 @@ export interface Components {
   readonly proposer: CommandProposer;
   readonly ownership: BucketOwnership;
   readonly catchUp: CatchUp;
+  readonly completeness: Completeness;
   readonly groupClock: GroupClock;
   readonly cutoffs: Cutoffs;
   readonly services: readonly ServiceRegistration[];
@@ -147,10 +150,17 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
     expectLeader,
   });
   const term = (): number => log.status().term;
-  const rebuilds = new Rebuilds({ ...working, term, ownership, deletions, expectLeader, tasks: node.tasks });
+  const completeness = new Completeness({
+    clock,
+    term,
+    isRebuilding: () => state().compaction.isRebuilding,
+    isSuspended: () => log.isSuspended,
+  });
+  const recovering = { ...working, completeness, tasks: node.tasks };
+  const rebuilds = new Rebuilds({ ...recovering, term, ownership, deletions, expectLeader });
   const catchUp: CatchUp = new CatchUp(
     {
-      ...working,
+      ...recovering,
       reader,
       ownership,
       deletions,
@@ -165,7 +175,7 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       progressFile: progressFile(node.directory),
       group: () => ({ term: term(), isLeader: isLeader(), leader: leader() }),
       askLeader: (id, signal) => askLeader(node, id, signal),
-      recoverLetters: (signal) => recoverDeadLetters(working, signal),
+      deadLetters: new DeadLetters(recovering),
       rebuilds,
     },
     settings,
@@ -220,14 +230,9 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
         broker.compactEarly();
       },
     }),
-    metadataQueryService({
-      reader: queryReader,
-      clock,
-      segmentReads,
-      newBlocksWait: () => log.isSuspended || catchUp.isBehind,
-    }),
-    tenantService({ reader: queryReader, usageReader: ownerReader, clock, deletions }),
-    deletionService({ registry: deletions, reader: queryReader }),
+    metadataQueryService({ reader: queryReader, clock, segmentReads, completeness }),
+    tenantService({ reader: queryReader, usageReader: ownerReader, clock, deletions, completeness }),
+    deletionService({ registry: deletions, reader: queryReader, completeness }),
     raftNodeService({
       ...shared,
       logger,
@@ -237,17 +242,18 @@ export function createComponents(node: OpenNode, settings: MetastoreSettings): C
       build,
     }),
   ];
-  return { isLeader, reader, proposer, ownership, catchUp, groupClock, cutoffs, services };
+  return { isLeader, reader, proposer, ownership, catchUp, completeness, groupClock, cutoffs, services };
 }
 
 async function askLeader(node: OpenNode, leader: string, signal: AbortSignal): Promise<CatchUpProgress> {
   await using transport = node.connectPeer(nameOf(leader));
   const options = { signal, timeoutMs: ASK_LEADER_MS };
-  const { hasDeletions, completeUntilMs } = await createClient(IndexService, transport).getCatchUp(
-    {},
-    options,
-  );
-  return { hasDeletions, completeUntilMs: Number(completeUntilMs) };
+  const { gap, ...response } = await createClient(IndexService, transport).getCatchUp({}, options);
+  return {
+    ...response,
+    gap: gap && { startMs: Number(gap.startMs), endMs: Number(gap.endMs), reason: gap.reason },
+    completeUntilMs: Number(response.completeUntilMs),
+  };
 }
 
 async function askTime(node: OpenNode, peer: string, signal: AbortSignal): Promise<number> {

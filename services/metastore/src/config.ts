@@ -140,7 +140,7 @@ export const metastoreSettings = defineSettings(
     deadLetterIntervalMs: setting.durationMs({
       flag: "metastore.index.dlq-recovery-check-interval",
       default: "15s",
-      doc: "How often to look for dead letters: blocks that could not be registered when they were written. 0: never.",
+      doc: "How often to look for dead letters: blocks that could not be registered when they were written. Queries can lack those without a warning for 5 seconds longer than this. 0: never.",
     }),
     ...compactionFields,
     ...orphanFields,

@@ -64,6 +64,7 @@ export class MetastoreService implements AsyncDisposable {
   readonly #stateMachine: MetastoreStateMachine;
   readonly #tasks: TaskGroup;
   #group: RaftGroup<CommandResult> | undefined;
+  #catchUp: Components["catchUp"] | undefined;
   #ownership: BucketOwnership | undefined;
   /** The directory that contains the log and the hard state. */
   #directory: Directory | undefined;
@@ -180,11 +181,11 @@ export class MetastoreService implements AsyncDisposable {
     if (group.log.isCutOffFromDisk) return undefined;
     const status = group.log.status();
     if (status.problem !== undefined) return status.problem;
-    if (!hasPeers(this.#settings)) return this.#singleNodeProblem(status) ?? this.#ownership?.problem;
+    if (!hasPeers(this.#settings)) return this.#singleNodeProblem(status) ?? this.#bucketProblem();
     const problem =
       groupProblem(status, group.log.node?.status().leader, group.memberStatus) ??
       replayProblem(status, this.#indexAtStart) ??
-      this.#ownership?.problem;
+      this.#bucketProblem();
     if (problem !== undefined) {
       this.#caughtUpSinceMs = undefined;
       // Anybody can call us with a wrong internal token, so a rejected token may explain a problem,
@@ -216,6 +217,11 @@ export class MetastoreService implements AsyncDisposable {
     return directory && diskProblem(directory, { path, ownFile: HARD_STATE_FILE, writesTestFile });
   }
 
+  /** On the leader, says which profiles the index may lack and why, unless it is complete. */
+  indexProblem(): string | undefined {
+    return this.status()?.role === "leader" ? this.#catchUp?.problem : undefined;
+  }
+
   status(): LogStatus | undefined {
     return this.#group?.log.status();
   }
@@ -223,6 +229,10 @@ export class MetastoreService implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#tasks.stop();
     await this.#group?.[Symbol.asyncDispose]();
+  }
+
+  #bucketProblem(): string | undefined {
+    return this.#ownership?.problem ?? this.#catchUp?.startProblem();
   }
 
   #singleNodeProblem({ role }: LogStatus): string | undefined {
@@ -241,6 +251,7 @@ export class MetastoreService implements AsyncDisposable {
     const node = { ...this.#deps, group, stateMachine, directory, metrics, connectPeer, tasks: this.#tasks };
     const parts = createComponents({ ...node, peerNames: () => this.peerNames }, this.#settings);
     this.#ownership = parts.ownership;
+    this.#catchUp = parts.catchUp;
     this.#services = parts.services;
     const compactionMetrics = new CompactionMetrics(metrics, compactionSettingsOf(this.#settings));
     this.#deps.registry.onScrape(() => {
@@ -248,6 +259,8 @@ export class MetastoreService implements AsyncDisposable {
       publishStateMetrics(metrics, log.status(), state);
       this.#raftMetrics.publishPeers(log.node?.peers ?? []);
       compactionMetrics.publish(state.compaction, state.now.wallMs);
+      const { gap } = parts.completeness;
+      metrics.indexLag.set(gap ? Math.max(1, (this.#deps.clock.nowMs() - gap.startMs) / 1000) : 0);
       for (const [setting, count] of parts.cutoffs.heldCounts())
         metrics.heldCleanups.set({ setting }, parts.isLeader() ? count : 0);
     });

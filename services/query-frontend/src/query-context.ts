@@ -9,10 +9,6 @@ export const WARNING_HEADER = "x-hearth-warning";
 
 export const OVERFLOW_WARNING = "values were clamped because their sum exceeds 2^63-1";
 
-/** Recently stored profiles are missing, because the metastore could not register them yet. */
-const UNREGISTERED_WARNING =
-  "the newest profiles may be missing: the metastore is still catching up with the bucket, or cannot write (see its /ready); they will appear by themselves";
-
 const FAILURE_NOTE = "(this is an error because of -querier.fail-on-partial-response)";
 
 type PartialResponseLimit = Pick<QueryLimits, "failOnPartialResponse">;
@@ -20,7 +16,7 @@ type PartialResponseLimit = Pick<QueryLimits, "failOnPartialResponse">;
 /** Collects the warnings for one call. */
 export class QueryWarnings {
   /** Whether {@link addUnregistered} has warned, so that the result may still change. */
-  lacksNewestProfiles = false;
+  isProvisional = false;
   readonly #texts = new Set<string>();
 
   /**
@@ -33,10 +29,11 @@ export class QueryWarnings {
   }
 
   /** @throws {UnavailableError} instead of warning, if the limits forbid partial responses. */
-  addUnregistered({ failOnPartialResponse }: PartialResponseLimit): void {
-    if (failOnPartialResponse) throw new UnavailableError(`${UNREGISTERED_WARNING} ${FAILURE_NOTE}`);
-    this.lacksNewestProfiles = true;
-    this.add(UNREGISTERED_WARNING);
+  addUnregistered(text: string, { failOnPartialResponse }: PartialResponseLimit): void {
+    if (failOnPartialResponse) throw new UnavailableError(`${text} ${FAILURE_NOTE}`);
+    // A query asks the metastore several times, and the text changes as the recovery goes on.
+    if (!this.isProvisional) this.add(`${text}; they will appear by themselves`);
+    this.isProvisional = true;
   }
 
   /** @throws {DataLossError} instead of warning, if the limits forbid partial responses. */

@@ -182,7 +182,7 @@ describe("group totals", () => {
 
   it("are provisional while stored blocks are not registered", async () => {
     const { client, metastore } = setUp();
-    metastore.newBlocksWait = true;
+    metastore.incompleteness = { message: "some profiles may be missing" };
     expect(await client.getGroupTotals(request)).toMatchObject({ isProvisional: true });
   });
 });

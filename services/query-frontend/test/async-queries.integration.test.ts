@@ -113,9 +113,9 @@ describe("an asynchronous query", () => {
 
   it("keeps its warnings and errors", async () => {
     const frontend = start();
-    frontend.metastore.newBlocksWait = true;
+    frontend.metastore.incompleteness = { message: "some profiles may be missing" };
     expect((await frontend.queries.poll(await frontend.submit(), callOf()))?.warning).toMatch(
-      /newest profiles/u,
+      /may be missing/u,
     );
     frontend.metastore.failure = new UnavailableError("no leader");
     const { async: state } = await frontend.poll(await frontend.submit());

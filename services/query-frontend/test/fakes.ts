@@ -71,7 +71,7 @@ export class FakeMetastore implements MetadataClient {
   labelSets: readonly Readonly<Record<string, string>>[] = [];
   tenant: MessageInitShape<typeof GetTenantResponseSchema> = {};
   failure: Error | undefined;
-  newBlocksWait = false;
+  incompleteness: { message: string; isError?: boolean } | undefined;
   memoryBytes = 0n;
   leftOut: MessageInitShape<typeof LeftOutBlockSchema>[] = [];
 
@@ -81,7 +81,7 @@ export class FakeMetastore implements MetadataClient {
     const blocks = this.blocks[Math.min(this.queries.length, this.blocks.length) - 1] ?? [];
     return create(QueryMetadataResponseSchema, {
       blocks: [...blocks],
-      newBlocksWait: this.newBlocksWait,
+      ...(this.incompleteness && { incompleteness: this.incompleteness }),
       memoryBytes: this.memoryBytes,
       leftOut: this.leftOut,
     });
@@ -91,7 +91,7 @@ export class FakeMetastore implements MetadataClient {
     this.labelQueries.push(request);
     if (this.failure) throw this.failure;
     return create(QueryMetadataLabelsResponseSchema, {
-      newBlocksWait: this.newBlocksWait,
+      ...(this.incompleteness && { incompleteness: this.incompleteness }),
       leftOut: this.leftOut,
       labelSets: this.labelSets.map((set) => ({
         labels: Object.entries(set).map(([name, value]) => ({ name, value })),

@@ -96,7 +96,7 @@ describe("with fail_on_partial_response", () => {
   });
 
   it("profiles that the metastore has not registered yet ask for a retry", async () => {
-    test.metastore.newBlocksWait = true;
+    test.metastore.incompleteness = { message: "some profiles may be missing" };
     await expect(querierClient(test).selectSeries({ ...query, step: 15 })).rejects.toThrow(UnavailableError);
   });
 });
@@ -136,20 +136,20 @@ describe("a result with clamped values", () => {
 
 describe("a result without unregistered blocks", () => {
   beforeEach(() => {
-    test.metastore.newBlocksWait = true;
+    test.metastore.incompleteness = { message: "some profiles may be missing" };
   });
 
   it.each(calls)("has a warning: $name", async ({ call }) => {
-    expect(await warningsOf(call)).toMatchObject({ header: expect.stringContaining("newest profiles") });
+    expect(await warningsOf(call)).toMatchObject({ header: expect.stringContaining("may be missing") });
   });
 
   it("has a warning even if the index alone serves it", async () => {
     const call: Call = (client, options) => client.profileTypes(range, options);
-    expect(await warningsOf(call)).toMatchObject({ header: expect.stringContaining("newest profiles") });
+    expect(await warningsOf(call)).toMatchObject({ header: expect.stringContaining("may be missing") });
   });
 
   it.each(paths)("has a warning in the header: %s", async (path) => {
-    expect(await warningOfPath(path)).toContain("newest profiles");
+    expect(await warningOfPath(path)).toContain("may be missing");
   });
 });
 

@@ -101,6 +101,8 @@ export class ProcessContext {
   #internalTls: MutualTls | undefined;
   #ingestThreads: Threads | undefined;
   #objectStore: Promise<ObjectStore> | undefined;
+  /** The metastore node in this process, once it has started. */
+  metastore: MetastoreService | undefined;
   #metastoreGroup: MetastoreGroup | undefined;
   #deletionsClient: MetastoreClients["deletions"] | undefined;
 
@@ -331,6 +333,7 @@ export class ProcessContext {
    */
   addMetastore(metastore: MetastoreService): void {
     this.services.push(...metastore.services);
+    this.metastore = metastore;
     if (!this.metastoreHasPeers) return;
     const own = { name: this.settings.metastore.serverId, transport: this.inProcess() };
     this.#metastoreGroup = new MetastoreGroup(own, metastore, this.clock);

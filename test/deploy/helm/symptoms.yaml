@@ -100,6 +100,8 @@ HearthBucketFailing:
   objstore_bucket_operation_failures_total{}: "0+9x30"
 HearthBucketNotOwned:
   pyroscope_metastore_bucket_owned{}: "0x30"
+HearthIndexBehindBucket:
+  pyroscope_metastore_index_lag_seconds{}: "0+60x30"
 HearthDeadLetters:
   pyroscope_segment_writer_store_metadata_dlq{}: "0+60x30"
 HearthDeadLettersRejected:

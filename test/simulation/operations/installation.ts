@@ -1,16 +1,23 @@
 import { inspect } from "node:util";
 
-import { isRetryable } from "@hearth/errors";
-import { blockObjectKey, listObjects } from "@hearth/object-store";
-import { type BlockMeta, faultsOfBlock, type SourceFault, packBlockMeta, SEGMENT } from "@hearth/block";
+import { isRetryable, UnavailableError } from "@hearth/errors";
+import { blockObjectKey, deadLetterKey, listObjects } from "@hearth/object-store";
+import {
+  type BlockMeta,
+  encodeBlockMeta,
+  faultsOfBlock,
+  type SourceFault,
+  packBlockMeta,
+  SEGMENT,
+} from "@hearth/block";
 import {
   CompactionService,
   IndexService,
   type RebuildIndexResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import type { Logger } from "@hearth/telemetry";
-import { MemoryObjectStore } from "@hearth/object-store/testing";
-import { UlidFactory, seededRandom } from "@hearth/runtime";
+import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
+import { atOnce, UlidFactory, seededRandom } from "@hearth/runtime";
 import { createClient } from "@connectrpc/connect";
 import { settled } from "@hearth/testing";
 
@@ -24,7 +31,7 @@ import {
   type StoredBlock,
 } from "../../../services/compaction-worker/src/jobs/job.ts";
 import { DISCARDED } from "../../../services/metastore/src/planning/plan-reports.ts";
-import { type BlockObject, datasetOf, metaOf } from "../blocks.ts";
+import { type BlockObject, datasetOf, metaOf, TENANTS } from "../blocks.ts";
 import { Violation } from "../../../libs/raft-node/test/simulation/violation.ts";
 import type { AgeLimits } from "../../../services/metastore/src/leader/retention/cutoffs.ts";
 import { type IndexFiles, Server, type ServerDeps } from "./server.ts";
@@ -39,6 +46,8 @@ import { blockObject, checksummedObject } from "../../../services/metastore/test
 import { mergeObjects, rollUpObjects } from "../merge.ts";
 import { JOB_LOST } from "../../../services/metastore/src/compaction/compaction.ts";
 import { parseBlockKey } from "../../../services/metastore/src/bucket/read-block.ts";
+import { queryMetadata } from "../../../services/metastore/src/state/metadata-query.ts";
+import { isCovered, timeOfRow } from "../rows.ts";
 
 const { signal } = new AbortController();
 
@@ -55,6 +64,12 @@ export class Installation {
   readonly harmed = new Set<string>();
   /** Workers that have long lost their jobs may still upload these outputs. */
   readonly lateOutputs: BlockObject[] = [];
+  /** Whether the writer cannot reach the leader, and so leaves dead letters. */
+  isWriterCutOff = false;
+  /** The metastore's requests fail if their keys begin with this. */
+  failingPrefix: string | undefined;
+  /** Called before each of the metastore's requests to the bucket, and after each command. */
+  onChange = (): void => {};
   readonly #world: World;
   readonly #deps: ServerDeps;
   #ulids!: UlidFactory;
@@ -65,7 +80,14 @@ export class Installation {
     const log = (text: string, fields?: object): void =>
       world.trace(() => `${text} ${inspect(fields, { breakLength: Infinity })}`);
     const logger = { debug() {}, info: log, warn: log, error: log } as unknown as Logger;
-    this.#deps = { ...limits, objectStore: this.bucket, clock: this.clock, random, logger };
+    const { clock } = this;
+    const plan = ({ key }: { key: string }) => {
+      this.onChange();
+      const fails = this.failingPrefix !== undefined && key.startsWith(this.failingPrefix);
+      return fails ? { error: new UnavailableError("the bucket is down") } : {};
+    };
+    const objectStore = new FaultyObjectStore(this.bucket, { clock, plan });
+    this.#deps = { ...limits, objectStore, clock, random, logger, onChange: () => this.onChange() };
   }
 
   async start(settings: MetastoreSettings, files: IndexFiles): Promise<void> {
@@ -87,6 +109,10 @@ export class Installation {
       isPoisoned: false,
       isCorrupt: false,
     });
+    if (this.isWriterCutOff) {
+      await this.bucket.put(deadLetterKey(stored), encodeBlockMeta(stored), {}, signal);
+      return true;
+    }
     const { rejections } = await createClient(IndexService, this.server.transport).addBlocks({
       packedBlocks: [packBlockMeta(stored)],
     });
@@ -140,6 +166,34 @@ export class Installation {
       if (result.status === "rejected" && (!isRetryable(result.reason) || attempt > 20)) throw result.reason;
     }
     return undefined;
+  }
+
+  /** Returns the blocks that queries find, for each tenant with the rows that they show. */
+  visibleBlocks(): BlockObject[] {
+    const { index, deletions } = this.server.state;
+    return TENANTS.flatMap((tenant) => {
+      const query = { tenants: [tenant], startMs: 0, endMs: Infinity, predicates: [] };
+      return atOnce(queryMetadata(index, deletions.scopes, query)).map((found): BlockObject => {
+        const block = this.contents.get(found.read().id)!;
+        const rows = block.rows
+          .get(tenant)!
+          .filter((row) => !found.deletions.some((one) => isCovered(row, one)));
+        return { ...block, rows: new Map([[tenant, rows]]) };
+      });
+    });
+  }
+
+  /** Returns whether a query for just this row would warn about a faulty or left-out block. */
+  warnsOfBlock({ tenant, row }: { readonly tenant: string; readonly row: number }): boolean {
+    const { compaction, deletions, index } = this.server.state;
+    const query = { tenants: [tenant], startMs: timeOfRow(row), endMs: timeOfRow(row) + 1, predicates: [] };
+    const stored = this.bucket.copy();
+    const isFaulty = (meta: BlockMeta): boolean =>
+      this.harmed.has(meta.id) || !stored.has(blockObjectKey(meta));
+    return (
+      compaction.leftOut.concerning(query, 1).length > 0 ||
+      atOnce(queryMetadata(index, deletions.scopes, query)).some((found) => isFaulty(found.read()))
+    );
   }
 
   /** Returns the blocks that have an intact object. */

@@ -7,26 +7,25 @@
 
 import { DataDeletionService } from "@hearth/proto/hearth/metastore/v1";
 import type { MemoryObjectStore } from "@hearth/object-store/testing";
-import { atOnce } from "@hearth/runtime";
 import { conditionToWire } from "@hearth/block/deletions";
 import { createClient } from "@connectrpc/connect";
 import { defaultsOf } from "@hearth/config";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { settled } from "@hearth/testing";
-import { type BlockObject, TENANTS } from "../blocks.ts";
+import { TENANTS } from "../blocks.ts";
 import { startRollupCheck } from "../check-rollups.ts";
 import { Violation } from "../../../libs/raft-node/test/simulation/violation.ts";
 import type { Dice } from "../../../libs/raft-node/test/simulation/dice.ts";
 import { type IndexFiles, NO_FILES } from "./server.ts";
 import { Installation } from "./installation.ts";
 import { type MetastoreSettings, metastoreSettings } from "../../../services/metastore/src/config.ts";
-import { POD_LABEL, isCovered, podName, rowAt } from "../rows.ts";
+import { POD_LABEL, podName, rowAt } from "../rows.ts";
 import { type Periods, ProfileBook } from "./profile-book.ts";
 import { startRebuildCheck } from "./rebuild-checks.ts";
 import type { Sight } from "../seen.ts";
 import type { World } from "../world.ts";
 import { missingBlocks } from "../../../services/metastore/src/bucket/find-objects.ts";
-import { queryMetadata } from "../../../services/metastore/src/state/metadata-query.ts";
+import { QueryWatch } from "./query-watch.ts";
 
 const STEPS = 30;
 /** The operator corrects all mistakes within the day for which the metastore waits. */
@@ -34,9 +33,14 @@ const MISTAKES_MS = 20 * HOUR_MS;
 const MAX_SETTLING_STEPS = 100;
 const { signal } = new AbortController();
 
-/** Runs the days of one seed. Throws a {@link Violation} if a rule is broken. */
-export function operate(world: World): Promise<void> {
-  return new Operator(world).run();
+/**
+ * Runs the days of one seed. Throws a {@link Violation} if a rule is broken.
+ *
+ * @param hasOutages - whether the writer and the leader get cut off. Those events have their own
+ *   random numbers, so that they change nothing else in a seed that has none.
+ */
+export function operate(world: World, hasOutages = world.streams.outages.chance(0.5)): Promise<void> {
+  return new Operator(world).run(hasOutages);
 }
 
 class Operator {
@@ -46,6 +50,9 @@ class Operator {
   readonly #meant: Periods;
   readonly #site: Installation;
   readonly #book: ProfileBook;
+  readonly #watch: QueryWatch;
+  /** The server would catch a violation that was thrown into its code, so we keep it for later. */
+  #violation: unknown;
   readonly #bucketCopies: ReturnType<MemoryObjectStore["copy"]>[] = [];
   readonly #indexCopies: IndexFiles[] = [];
   #periods: Periods;
@@ -80,9 +87,18 @@ class Operator {
       downsamplingAgesMsOf: () => ({ "1h": this.#periods.sumAfterMs }),
       overriddenTenants: () => [],
     });
+    this.#watch = new QueryWatch(world, this.#site, this.#book);
+    this.#site.onChange = () => {
+      try {
+        if (!this.#violation) this.#watch.check();
+      } catch (error) {
+        world.trace(() => "a rule is broken here");
+        this.#violation = error;
+      }
+    };
   }
 
-  async run(): Promise<void> {
+  async run(hasOutages: boolean): Promise<void> {
     const dice = this.#dice;
     const site = this.#site;
     // A deletion must outlast a wrong clock, or its range is never corrected.
@@ -97,6 +113,7 @@ class Operator {
     site.faultRate = dice.pick([0, 0.1, 0.3]);
     this.#wasNeverRight = hasClockFaults && dice.chance(0.15);
     if (this.#wasNeverRight) site.clock.aheadMs = 365 * DAY_MS;
+    this.#watch.hadWrongClock = this.#wasNeverRight;
     await site.start(this.#settings, NO_FILES);
     this.#copy();
     for (let step = 0; step < STEPS; step++) {
@@ -108,6 +125,7 @@ class Operator {
       if (dice.chance(0.3)) this.#copy();
       if (dice.chance(0.3)) await this.#correct();
       if (mishaps.length > 0 && dice.chance(0.25)) await dice.pick(mishaps)();
+      if (hasOutages && this.#world.streams.outages.chance(0.15)) await this.#outage();
     }
     site.faultRate = 0;
     await this.#correct();
@@ -121,7 +139,37 @@ class Operator {
     if (this.#mistakesMs > MISTAKES_MS) await this.#correct();
     this.#world.trace(() => `${ms / MINUTE_MS} minutes pass`);
     this.#site.clock.jump(ms);
+    this.#site.onChange();
     await settled();
+    this.#site.onChange();
+    if (this.#violation) throw this.#violation;
+  }
+
+  /** The writer cannot reach the leader, the leader cannot reach the bucket, or both. */
+  async #outage(): Promise<void> {
+    const dice = this.#world.streams.outages;
+    const site = this.#site;
+    site.isWriterCutOff = dice.chance(0.8);
+    site.failingPrefix = dice.pick([undefined, undefined, "", "dlq/", "dlq/1/", "segments/"]);
+    if (site.isWriterCutOff) this.#note("writer cut off from the leader");
+    if (site.failingPrefix !== undefined) this.#note("leader cut off from the bucket");
+    for (let steps = dice.integer(1, 6); steps > 0; steps--) {
+      if (site.isWriterCutOff) await this.#push();
+      if (dice.chance(0.15)) {
+        this.#note("new term during an outage");
+        if (dice.chance(0.5)) site.server.term++;
+        else await this.#restart();
+      }
+      await this.#pass(dice.pick([1_000, 7_000, 7_000, 16_000, 21_000, 4 * MINUTE_MS, 40 * MINUTE_MS]));
+      if (dice.chance(0.1)) this.#copy();
+    }
+    this.#world.trace(() => "the outage ends");
+    site.isWriterCutOff = false;
+    site.failingPrefix = undefined;
+    for (let steps = 0; steps < 3; steps++) await this.#pass(20_000);
+    const nodes = site.server.answeringNodes();
+    if (nodes.length < 2 || nodes.some(({ gap }) => gap))
+      throw new Violation("P7", `queries warn or fail a minute after an outage: ${JSON.stringify(nodes)}`);
   }
 
   async #push(): Promise<void> {
@@ -137,8 +185,12 @@ class Operator {
       .sort();
     const rows = new Map(tenants.map((tenant) => [tenant, [rowAt(timeMs, ++this.#rowCount)]]));
     if (!(await this.#site.push(rows))) throw new Violation("P7", "a push was rejected");
+    if (clock.aheadMs < 0) for (const [row] of rows.values()) this.#watch.backdated.add(row!);
     for (const [tenant, [row]] of rows)
-      this.#book.acknowledged(tenant, row!, { isMisdated, isLate: timeMs < clock.nowMs() });
+      this.#book.acknowledged(
+        { tenant, row: row!, arrivedMs: clock.trueMs, hasLetter: this.#site.isWriterCutOff },
+        { isMisdated, isLate: timeMs < clock.nowMs(), hadWrongClock: this.#watch.hadWrongClock },
+      );
   }
 
   async #delete(): Promise<void> {
@@ -147,6 +199,7 @@ class Operator {
     const matchers = this.#dice.chance(0.5)
       ? []
       : [{ name: POD_LABEL, operator: "=" as const, value: podName(1) }];
+    this.#book.deleting({ number: 0, tenant, matchers, startMs: 0, endMs: Infinity });
     await createClient(DataDeletionService, server.transport).requestDeletion({
       tenant,
       matchers: matchers.map(conditionToWire),
@@ -271,6 +324,7 @@ class Operator {
   async #setClock(): Promise<void> {
     const aheadMs = this.#dice.pick([-DAY_MS, 3 * HOUR_MS, 10 * DAY_MS, 365 * DAY_MS]);
     this.#site.clock.aheadMs = aheadMs;
+    this.#watch.hadWrongClock = true;
     this.#note("start with a wrong clock", aheadMs);
     await this.#restart();
   }
@@ -346,19 +400,7 @@ class Operator {
   }
 
   #checkRegistered(): void {
-    const { clock, contents, server } = this.#site;
-    const { index, deletions } = server.state;
-    const visible = TENANTS.flatMap((tenant) => {
-      const query = { tenants: [tenant], startMs: 0, endMs: Infinity, predicates: [] };
-      return atOnce(queryMetadata(index, deletions.scopes, query)).map((found): BlockObject => {
-        const block = contents.get(found.read().id)!;
-        const rows = block.rows
-          .get(tenant)!
-          .filter((row) => !found.deletions.some((one) => isCovered(row, one)));
-        return { ...block, rows: new Map([[tenant, rows]]) };
-      });
-    });
-    this.#book.checkVisible(visible, clock.trueMs);
+    this.#book.checkVisible(this.#site.visibleBlocks(), this.#site.clock.trueMs);
   }
 
   #note(sight: Sight, detail: number | "" = ""): void {

@@ -11,9 +11,16 @@ export interface Periods {
   readonly sumAfterMs: number;
 }
 
-interface Entry {
+export interface Arrival {
   readonly tenant: string;
   readonly row: number;
+  /** The true time of the acknowledgement. */
+  readonly arrivedMs: number;
+  /** Whether the writer left a dead letter instead of registering the segment. */
+  readonly hasLetter: boolean;
+}
+
+interface Entry extends Arrival {
   /** Whether a wrong clock gave the profile its time. */
   readonly isMisdated: boolean;
   /** `either` if a deletion may or may not apply, for example because its record was lost. */
@@ -26,6 +33,8 @@ export class ProfileBook {
   readonly #periods: Periods;
   readonly #deletions: (DataDeletion & { readonly isMisdated: boolean })[] = [];
   #entries: Entry[] = [];
+  /** Counts the profiles and deletions that were added. */
+  version = 0;
 
   constructor(world: World, periods: Periods) {
     this.#world = world;
@@ -33,26 +42,40 @@ export class ProfileBook {
   }
 
   acknowledged(
-    tenant: string,
-    row: number,
-    { isMisdated, isLate }: { isMisdated: boolean; isLate: boolean },
+    arrival: Arrival,
+    { isMisdated, isLate, hadWrongClock }: Record<"isMisdated" | "isLate" | "hadWrongClock", boolean>,
   ): void {
-    // The true time of a misdated deletion is known only up to the time that the server has slept.
+    const { tenant, row } = arrival;
+    this.version++;
+    // The true time of a misdated deletion is known only up to the time that the server has slept
+    // or was off. Late profiles and those with dead letters can be from that time.
     const mayBeDeleted = this.#deletions.some(
       (deletion) =>
         deletion.tenant === tenant &&
-        (isMisdated || (isLate && deletion.isMisdated) || isCovered(row, deletion)),
+        (isMisdated ||
+          (isLate && deletion.isMisdated) ||
+          (arrival.hasLetter && hadWrongClock) ||
+          isCovered(row, deletion)),
     );
-    this.#entries.push({ tenant, row, isMisdated, fate: mayBeDeleted ? "either" : "kept" });
+    this.#entries.push({ ...arrival, isMisdated, fate: mayBeDeleted ? "either" : "kept" });
   }
 
   /** @param deletion - its end is the true time of the request. */
   deleted(deletion: DataDeletion, isMisdated: boolean): void {
+    this.version++;
     this.#deletions.push({ ...deletion, isMisdated });
     for (const entry of this.#entries) {
       if (entry.tenant === deletion.tenant && isCovered(entry.row, { ...deletion, endMs: Infinity }))
         entry.fate = entry.isMisdated ? "either" : "deleted";
     }
+  }
+
+  /** Notes that a deletion has been requested, but is not acknowledged yet. */
+  deleting(deletion: DataDeletion): void {
+    this.version++;
+    for (const entry of this.#entries)
+      if (entry.tenant === deletion.tenant && entry.fate === "kept" && isCovered(entry.row, deletion))
+        entry.fate = "either";
   }
 
   /** Notes that the deletions so far may have been lost. */
@@ -83,14 +106,21 @@ export class ProfileBook {
 
   /** Checks that queries find each profile once, and no deleted one (rule P14). */
   checkVisible(blocks: readonly BlockObject[], trueMs: number): void {
+    const { missing, surplus } = this.compare(blocks, trueMs);
+    if (surplus[0]) throw new Violation("P14", `queries find row ${surplus[0].row} too often`);
+    if (missing[0]) throw new Violation("P14", `queries do not find row ${missing[0].row}`);
     const visible = this.#kinds(blocks);
-    for (const entry of this.#entries) {
-      const count = visible.get(entry.row)?.length ?? 0;
-      const most = entry.fate === "deleted" ? 0 : 1;
-      if (count > most || (count === 0 && this.#isOwed(entry, trueMs)))
-        throw new Violation("P14", `queries find the ${entry.fate} row ${entry.row} ${count} times`);
-      if (count === 0 && entry.fate === "kept") this.#world.seen.note("profiles expired");
-    }
+    for (const { row, fate } of this.#entries)
+      if (fate === "kept" && !visible.has(row)) this.#world.seen.note("profiles expired");
+  }
+
+  /** Returns the profiles that some blocks lack, and those that they have twice or must not have. */
+  compare(blocks: readonly BlockObject[], trueMs: number): Record<"missing" | "surplus", Arrival[]> {
+    const visible = this.#kinds(blocks);
+    const countOf = ({ row }: Entry): number => visible.get(row)?.length ?? 0;
+    const missing = this.#entries.filter((entry) => countOf(entry) === 0 && this.#isOwed(entry, trueMs));
+    const surplus = this.#entries.filter((entry) => countOf(entry) > (entry.fate === "deleted" ? 0 : 1));
+    return { missing, surplus };
   }
 
   #isOwed(entry: Entry, trueMs: number): boolean {

@@ -42,7 +42,7 @@ export function Processes({ cluster: { processes = [], notes = [] } }: { readonl
               )
               .join(", ")}
           </p>
-          <p class="bad">{each.problem}</p>
+          <p class="bad">{each.problem || each.indexProblem}</p>
         </Row>
       ))}
       {notes.map((note) => (

@@ -18,3 +18,8 @@ it.each([
     }),
   ).toBe(want);
 });
+
+it("reports an index that is behind the bucket, although all processes are ready", () => {
+  const processes = [{ name: "a", state: "PROCESS_STATE_READY", indexProblem: "rebuilding" }] as const;
+  expect(clusterProblem({ processes: [...processes] })).toBe("The index is behind the bucket");
+});

@@ -88,6 +88,7 @@ export function clusterProblem({
     processes.find((each) => !isReady(each) && each.components?.includes("metastore")) ??
     processes.find((each) => !isReady(each));
   if (failing) return `${processes.length === 1 ? "The server" : failing.name} is ${stateOf(failing)}`;
+  if (processes.some((each) => each.indexProblem)) return "The index is behind the bucket";
   const clocks = processes.filter(({ timeMs }) => Number(timeMs) > 0);
   clocks.sort((a, b) => Number(a.timeMs) - Number(b.timeMs));
   const gapMs = Number(clocks.at(-1)?.timeMs ?? 0) - Number(clocks[0]?.timeMs ?? 0);

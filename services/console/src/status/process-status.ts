@@ -21,6 +21,8 @@ export interface ProcessStatusDeps {
   readonly readiness: Pick<Readiness, "evaluate">;
   /** Lists the senders whose pushes this process has rejected because of their credentials. */
   readonly rejectedSenders: () => readonly RejectedSender[];
+  /** If this process leads the metastore, says why its index is behind the bucket, if it is. */
+  readonly indexProblem: () => string | undefined;
   /** Whether this process is the whole installation. */
   readonly isSingleProcess: boolean;
   /** Connects to all metastore nodes. It is called only if this process sends heartbeats. */
@@ -112,6 +114,7 @@ export class ProcessStatus implements AsyncDisposable {
       components: this.#components,
       state: failed ? ProcessState.NOT_READY : ProcessState.READY,
       problem: failed ? `${failed.name}: ${failed.reason}`.slice(0, MAX_PROBLEM_LENGTH) : "",
+      indexProblem: this.#deps.indexProblem()?.slice(0, MAX_PROBLEM_LENGTH) ?? "",
       version: thisBuild.version,
       uptimeMs: BigInt(Math.round(process.uptime() * 1000)),
       memoryBytes: BigInt(process.memoryUsage.rss()),

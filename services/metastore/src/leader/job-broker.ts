@@ -39,7 +39,7 @@ export interface JobBrokerDeps {
   readonly ownership: Pick<BucketOwnership, "confirm" | "isForeign">;
   /**
    * Returns whether the block index has caught up with the bucket: whatever it lacked at startup
-   * has been restored from there (`recovery/catch-up.ts`). Until then, compaction waits.
+   * has been restored from there (`recovery/catch-up/catch-up.ts`). Until then, compaction waits.
    */
   readonly hasBlocks: () => boolean;
   /**

@@ -36,7 +36,7 @@ export interface LeaderLoopDeps extends Pick<RetentionDeps, "retentionBytesOf"> 
   readonly cutoffs: Cutoffs;
   /**
    * Returns whether this node leads a metastore that owns the bucket and has restored missing
-   * deletions and blocks from it (`recovery/catch-up.ts`).
+   * deletions and blocks from it (`recovery/catch-up/catch-up.ts`).
    */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
   /** Returns whether this node leads, and all nodes can apply this build's commands. */

@@ -247,6 +247,10 @@ export function metastoreMetrics(registry: MetricRegistry) {
       "metastore_bucket_owned",
       "1 if this metastore owns the bucket. 0 if another one does, or it is not known yet: then this one registers, returns and removes nothing.",
     ),
+    indexLag: gauge(
+      "metastore_index_lag_seconds",
+      "How far back the index may lack acknowledged profiles. It is 0 if the index is complete, and at least 1 otherwise. Queries warn while it is above 0, and fail if they may lack over five minutes.",
+    ),
     rejectedReports: counter(
       "metastore_compaction_rejected_reports_total",
       "Rejected reports of compaction workers: the worker had lost the job, or the outputs did not match the sources.",

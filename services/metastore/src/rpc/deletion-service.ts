@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { deletionToWire, tenantDeletedMs } from "@hearth/block/deletions";
-import { InvalidArgumentError } from "@hearth/errors";
+import { InvalidArgumentError, UnavailableError } from "@hearth/errors";
 import {
   DataDeletionService,
   DeletionReachSchema,
@@ -19,10 +19,12 @@ import type { DeletionRegistry } from "../leader/proposals/deletion-registry.ts"
 import { readRequest } from "../deletions/deletion-codec.ts";
 import type { Reader } from "../state-reader.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
+import { type GapSource, incompletenessOf } from "./incompleteness.ts";
 
 export interface DeletionServiceDeps {
   readonly registry: DeletionRegistry;
   readonly reader: Reader;
+  readonly completeness: GapSource;
 }
 
 const STATES: Readonly<Record<DeletionStage, DeletionState>> = {
@@ -114,13 +116,16 @@ export function statusOf({ compaction, deletions }: MetastoreState, deletion: De
 }
 
 async function requestDeletion(
-  { registry, reader }: DeletionServiceDeps,
+  { registry, reader, completeness }: DeletionServiceDeps,
   wire: RequestDeletionRequest,
   signal: AbortSignal,
 ): Promise<RequestDeletionResponse> {
   const request = readRequest(wire, DELETION_LIMITS.inForce);
   if (typeof request === "string") throw new InvalidArgumentError(request);
   const reach = reachToWire(await registry.reach(request, signal));
+  // A deletion also applies to blocks that are registered later, but a dry run cannot count those.
+  const incompleteness = incompletenessOf(completeness);
+  if (wire.dryRun && incompleteness?.isError) throw new UnavailableError(incompleteness.message);
   if (wire.dryRun) return create(RequestDeletionResponseSchema, { reach });
   const deletion = await registry.request(request, signal, Number(wire.callerTimeMs));
   const status = await reader.read(signal, (state) => statusOf(state, deletion));

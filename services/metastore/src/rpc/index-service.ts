@@ -17,7 +17,7 @@ import { packedBlockId } from "../block-index/check-block.ts";
 import type { BlockRegistry } from "../leader/proposals/block-registry.ts";
 import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { BucketOwnership } from "../leader/ownership/bucket-ownership.ts";
-import type { CatchUpProgress } from "../recovery/catch-up.ts";
+import type { CatchUpProgress } from "../recovery/catch-up/catch-up.ts";
 import type { Rebuilds } from "../recovery/rebuild/rebuilds.ts";
 import { refToWire } from "../compaction/decision-codec.ts";
 import type { Reader } from "../state-reader.ts";
@@ -55,10 +55,17 @@ export function indexService(deps: {
       }),
       getBlocks: (request, context) => getBlocks(deps.reader, request, context.signal),
       async getCatchUp(_request, context) {
-        const { hasDeletions, completeUntilMs } = await deps.catchUpProgress(context.signal);
-        return create(GetCatchUpResponseSchema, { hasDeletions, completeUntilMs: BigInt(completeUntilMs) });
+        const { hasDeletions, gap, completeUntilMs, leaseLeftMs } = await deps.catchUpProgress(
+          context.signal,
+        );
+        return create(GetCatchUpResponseSchema, {
+          hasDeletions,
+          gap: gap && { startMs: wholeMs(gap.startMs), endMs: wholeMs(gap.endMs), reason: gap.reason },
+          completeUntilMs: wholeMs(completeUntilMs),
+          leaseLeftMs,
+        });
       },
-      getTime: () => ({ unixMs: BigInt(Math.floor(deps.clock.nowMs())) }),
+      getTime: () => ({ unixMs: wholeMs(deps.clock.nowMs()) }),
       async listBlocks({ afterBlock }, { signal }) {
         if (afterBlock !== "" && !isUlid(afterBlock))
           throw new InvalidArgumentError(`after_block: not a block id: ${afterBlock.slice(0, 64)}`);
@@ -71,6 +78,10 @@ export function indexService(deps: {
     },
     { readMaxBytes: READ_MAX_BYTES },
   );
+}
+
+function wholeMs(ms: number): bigint {
+  return BigInt(Math.floor(ms));
 }
 
 async function addBlocks(

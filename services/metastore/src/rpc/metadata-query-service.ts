@@ -31,6 +31,7 @@ import {
 import { leftOutToWire } from "../compaction/decision-codec.ts";
 import type { Reader } from "../state-reader.ts";
 import { blocksResponse, WireBlocks } from "./blocks-response.ts";
+import { type GapSource, incompletenessOf } from "./incompleteness.ts";
 
 /** The fields common to `queryMetadata` and `queryMetadataLabels` requests. */
 interface WireQuery {
@@ -58,8 +59,7 @@ const SLICE_MS = 5;
 export function metadataQueryService(deps: {
   reader: Reader;
   clock: Clock;
-  /** Returns whether the bucket may hold acknowledged blocks that are not registered yet. */
-  newBlocksWait: () => boolean;
+  completeness: GapSource;
   segmentReads: Pick<SegmentReads, "note">;
 }): ServiceRegistration {
   const wire = new WireBlocks(scaledLimit(CACHE_BYTES));
@@ -79,7 +79,7 @@ export function metadataQueryService(deps: {
         },
         maxMemoryBytes: Number(request.maxMemoryBytes) || Infinity,
       };
-      const { matching, deleted, newBlocksWait, leftOut } = await deps.reader.read(
+      const { matching, deleted, incompleteness, leftOut } = await deps.reader.read(
         signal,
         ({ index, deletions, compaction }) => ({
           leftOut: compaction.leftOut.concerning(query, MAX_LEFT_OUT).map(leftOutToWire),
@@ -88,9 +88,10 @@ export function metadataQueryService(deps: {
             const ms = tenantDeletedMs(deletions.table.ofTenant(tenant));
             return ms > 0 ? [[tenant, BigInt(ms)] as const] : [];
           }),
-          newBlocksWait: deps.newBlocksWait(),
+          incompleteness: incompletenessOf(deps.completeness, query),
         }),
       );
+      if (incompleteness?.isError) return { incompleteness };
       const slicer = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, waitToResume });
       const blocks = await slicer.finish(matching, signal);
       deps.segmentReads.note(blocks);
@@ -104,7 +105,7 @@ export function metadataQueryService(deps: {
         ...response,
         memoryBytes: BigInt(memoryBytes),
         hasEbpf: blocks.some(({ hasEbpf }) => hasEbpf),
-        newBlocksWait,
+        incompleteness,
         leftOut,
         tenantsDeletedMs: Object.fromEntries(deleted),
       };
@@ -113,21 +114,22 @@ export function metadataQueryService(deps: {
       const waitToResume = (): Promise<void> => scheduler.wait(fairnessKeyOf(request.tenants));
       if (hasPattern(request)) await waitToResume();
       const query = { ...decodeQuery(request), labelNames: request.labelNames };
-      const { listing, newBlocksWait, leftOut } = await deps.reader.read(
+      const { listing, incompleteness, leftOut } = await deps.reader.read(
         signal,
         ({ index, deletions, compaction }) => ({
           leftOut: compaction.leftOut.concerning(query, MAX_LEFT_OUT).map(leftOutToWire),
           listing: queryLabels(index, deletions.scopes, query),
-          newBlocksWait: deps.newBlocksWait(),
+          incompleteness: incompletenessOf(deps.completeness, query),
         }),
       );
+      if (incompleteness?.isError) return { incompleteness };
       const slicer = new TimeSlicer(deps.clock, { sliceMs: SLICE_MS, waitToResume });
       const { labelSets, mayBeDeleted } = await slicer.finish(listing, signal);
       return create(QueryMetadataLabelsResponseSchema, {
         leftOut,
         labelSets: await slicer.finish(encodeLabelSets(labelSets), signal),
         mayBeDeleted,
-        newBlocksWait,
+        incompleteness,
       });
     },
   });

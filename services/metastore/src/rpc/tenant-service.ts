@@ -14,6 +14,7 @@ import { visibleStats } from "../deletions/deleted-data.ts";
 import type { Reader } from "../state-reader.ts";
 import { indexUsage } from "../block-index/tenant-usage.ts";
 import { DELETION_LIMITS } from "../deletions/deletion.ts";
+import { type GapSource, incompletenessOf } from "./incompleteness.ts";
 
 const STATES = { new: NamesState.NEW, known: NamesState.KNOWN, overgrown: NamesState.OVERGROWN };
 
@@ -22,11 +23,12 @@ export interface TenantServiceDeps {
   /**
    * Reads for the index quota. Pushes wait for it, so unlike `reader` it does not wait while a
    * restarted metastore restores missing deletions and blocks from the bucket
-   * (`recovery/catch-up.ts`).
+   * (`recovery/catch-up/catch-up.ts`).
    */
   readonly usageReader: Reader;
   readonly clock: Clock;
   readonly deletions: DeletionRegistry;
+  readonly completeness: GapSource;
 }
 
 /**
@@ -61,8 +63,11 @@ export function tenantService(deps: TenantServiceDeps): ServiceRegistration {
     getTenant: (request, context) =>
       deps.reader.read(context.signal, ({ index, deletions }) => {
         const stats = visibleStats(index, deletions, request.tenant);
-        if (!stats) return create(GetTenantResponseSchema);
+        const incompleteness = incompletenessOf(deps.completeness);
+        if (!stats) return create(GetTenantResponseSchema, { incompleteness });
         return create(GetTenantResponseSchema, {
+          // Clients ask this before they query, and the times that we do have can be queried.
+          incompleteness: incompleteness && { ...incompleteness, isError: false },
           dataIngested: true,
           oldestProfileTimeMs: BigInt(stats.minTimeMs),
           newestProfileTimeMs: BigInt(stats.maxTimeMs),

@@ -11,7 +11,7 @@ import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { RaftNodeService, type NodeInfo } from "@hearth/proto/raft_node";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
-import { systemClock, systemRandom } from "@hearth/runtime";
+import { type Clock, systemClock, systemRandom } from "@hearth/runtime";
 import { readTlsFiles } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 
@@ -135,7 +135,11 @@ export function memberSettings(folder: string, { name, names, more = {} }: Membe
 
 export async function startMember(
   folder: string,
-  { bucket, ...options }: MemberOptions & { readonly bucket: ObjectStore },
+  {
+    bucket,
+    clock = clockOfBlocks,
+    ...options
+  }: MemberOptions & { readonly bucket: ObjectStore; readonly clock?: Clock },
   opened: AsyncDisposableStack,
 ): Promise<GroupMember> {
   const { name } = options;
@@ -145,7 +149,7 @@ export async function startMember(
   const metastore = new MetastoreService(settings, {
     peerTls: caPath === "" ? undefined : await readTlsFiles({ caPath, certPath, keyPath }, "-tls"),
     objectStore: bucket,
-    clock: clockOfBlocks,
+    clock,
     random: systemRandom,
     registry,
     requestMetrics: requestMetrics(new MetricRegistry()),

@@ -19,6 +19,7 @@ import { DeletionRegistry } from "../../src/leader/proposals/deletion-registry.t
 import { Cutoffs } from "../../src/leader/retention/cutoffs.ts";
 import { metastoreMetrics } from "../../src/metrics/metrics.ts";
 import { rebuildIndex, type RebuildOptions } from "../../src/recovery/rebuild/rebuild-index.ts";
+import { Completeness } from "../../src/recovery/completeness.ts";
 import { RebuildRun } from "../../src/recovery/rebuild/rebuild-run.ts";
 import type { CommandEnvelope } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
@@ -179,7 +180,14 @@ export class StoredState extends DeletingState {
   }
 
   async rebuild(options: Partial<RebuildOptions> = {}): Promise<RebuildIndexResponse> {
-    const deps = { ...this.deps, registry: new BlockRegistry(this.deps), term: () => this.#term };
+    const term = (): number => this.#term;
+    const completeness = new Completeness({
+      clock: this.clock,
+      term,
+      isRebuilding: () => false,
+      isSuspended: () => false,
+    });
+    const deps = { ...this.deps, registry: new BlockRegistry(this.deps), term, completeness };
     const run = new RebuildRun(deps, create(RebuildIndexResponseSchema), signal);
     await this.syncDeletions();
     await rebuildIndex(run, { sinceMs: 0, dropsMissing: false, ...options });

@@ -19,7 +19,7 @@ import {
 } from "../plan/plan-within-budget.ts";
 import { LABEL_SECTIONS, mostStacksOf, type PlannedBlock, plannedBlocks } from "../plan/planned-blocks.ts";
 import { isInScope, outerRange, type QueryScope, wireRange } from "../plan/query-scope.ts";
-import { withServiceName } from "../query-errors.ts";
+import { readIndex } from "../read-index.ts";
 import {
   type AttemptContext,
   BackendCalls,
@@ -255,9 +255,10 @@ export class QueryAttempt {
       ...(window && { rollups: { ...wireRange(window), except: [...unusableRollups] } }),
       maxMemoryBytes: BigInt(this.#settings.maxMetadataBytes),
     };
-    const response = await withServiceName("metastore", this.#deps.metadata.queryMetadata(request, signal));
+    const response = await readIndex(this.#deps, { signal, tenants, warnings }, () =>
+      this.#deps.metadata.queryMetadata(request, signal),
+    );
     metadataMemory?.add(Number(response.memoryBytes));
-    if (response.newBlocksWait) warnings.addUnregistered(this.#deps.limitsFor(tenants));
     for (const [tenant, ms] of Object.entries(response.tenantsDeletedMs))
       this.#calls.tenantsDeletedMs.set(tenant, ms);
     await reportLeftOut(this.#deps, response.leftOut, { tenants, warnings, signal });

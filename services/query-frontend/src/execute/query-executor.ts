@@ -9,7 +9,8 @@ import { joinEstimates } from "../estimates.ts";
 import { PartialResults } from "../partial-results.ts";
 import type { Layout } from "../plan/lay-out.ts";
 import { type QueryScope, wireRange } from "../plan/query-scope.ts";
-import { withServiceName, isMissingObject, queryError, tooSlow } from "../query-errors.ts";
+import { isMissingObject, queryError, tooSlow } from "../query-errors.ts";
+import { readIndex } from "../read-index.ts";
 import type { QueryContext } from "../query-context.ts";
 import {
   DebugInfoChanged,
@@ -151,12 +152,11 @@ export class QueryExecutor {
       labelNames: [...labelNames],
     };
     try {
-      const response = await withServiceName(
-        "metastore",
+      const context = { signal: limit.signal, tenants: scope.tenants, warnings };
+      const response = await readIndex(this.#deps, context, () =>
         this.#deps.metadata.queryMetadataLabels(request, limit.signal),
       );
-      if (response.newBlocksWait) warnings.addUnregistered(this.#deps.limitsFor(scope.tenants));
-      await reportLeftOut(this.#deps, response.leftOut, { tenants: scope.tenants, warnings, signal });
+      await reportLeftOut(this.#deps, response.leftOut, context);
       return response.mayBeDeleted ? undefined : response.labelSets;
     } catch (error) {
       throw queryError(error, limit.signal);

@@ -66,6 +66,7 @@ export function processStatus(
     ...context.shared,
     readiness,
     rejectedSenders: () => context.auth?.rejectedPushes.list() ?? [],
+    indexProblem: () => context.metastore?.indexProblem(),
     runs: (component) => runsComponent(context, component),
     isSingleProcess: context.isSingleProcess,
     openMetastores: () => discoverMetastores(context),

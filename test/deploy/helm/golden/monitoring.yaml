@@ -885,6 +885,16 @@ spec:
       for: 5m
       labels:
         severity: critical
+    - alert: HearthIndexBehindBucket
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthindexbehindbucket
+        summary: The metastore's index lacks stored profiles, so queries fail or are
+          incomplete.
+      expr: |
+        min by (namespace, job) (pyroscope_metastore_index_lag_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 300
+      for: 2m
+      labels:
+        severity: critical
     - alert: HearthDeadLetters
       annotations:
         runbook_url: https://git.example.com/hearth/docs/operations/runbooks.md#hearthdeadletters

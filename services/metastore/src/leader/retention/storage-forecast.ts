@@ -13,7 +13,7 @@ interface Retention extends Pick<AgeLimits, "retentionBytesOf" | "retentionMsOf"
 export interface ForecastDeps extends Retention {
   /**
    * Returns the block index if this node leads and has restored missing blocks from the bucket
-   * (`recovery/catch-up.ts`).
+   * (`recovery/catch-up/catch-up.ts`).
    */
   readonly completeIndex: () => BlockIndex | undefined;
   /** Returns the free space for the bucket, if that is a local folder and can be reached. */

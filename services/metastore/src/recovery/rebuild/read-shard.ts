@@ -1,5 +1,5 @@
 import type { BlockMeta } from "@hearth/block";
-import { mapAhead, ulidTimeMs } from "@hearth/runtime";
+import { mapUnordered, ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef } from "../../block-index/block-ref.ts";
 import { type ObjectRejection, CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import { isUnwanted } from "../../planning/removals.ts";
@@ -63,7 +63,7 @@ async function readInto(content: ShardContent, run: RebuildRun, blocks: readonly
   const isDropped = (id: string): boolean =>
     compaction.tombstones.isPresent(id) && isUnwanted({ index, compaction }, id);
   const read = async (block: BlockRef) => ({ block, outcome: await run.read(block) });
-  for await (const { block, outcome } of mapAhead(blocks, CONCURRENT_META_READS, read)) {
+  for await (const { block, outcome } of mapUnordered(blocks, CONCURRENT_META_READS, read)) {
     run.report.read++;
     if (outcome.type === "read") {
       const found = foundBlock(block, outcome.meta);

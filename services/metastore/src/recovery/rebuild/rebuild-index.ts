@@ -6,13 +6,16 @@
 import { packBlockMeta } from "@hearth/block";
 import { commandForThisServer } from "@hearth/config";
 import { UnavailableError } from "@hearth/errors";
-import { mapAhead } from "@hearth/runtime";
+import { mapUnordered, ulidTimeMs } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { type BlockRef, presumedKind } from "../../block-index/block-ref.ts";
 import { parseBlockKey, CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import { listBlockObjects, missingBlocks } from "../../bucket/find-objects.ts";
 import { isUnwanted } from "../../planning/removals.ts";
+import { inCommands } from "../command-batches.ts";
 import { dropExpired, finishIndex } from "./finish-index.ts";
 import { type Addition, planShard } from "./plan-shard.ts";
+import { RebuildProgress } from "./rebuild-progress.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
 import { readShard } from "./read-shard.ts";
 
@@ -27,8 +30,11 @@ export interface RebuildOptions {
   readonly dropsMissing: boolean;
 }
 
-/** The size of the block metadata in one command. The limit keeps it quick to apply. */
-const BATCH_BYTES = 128 << 10;
+/**
+ * During an incident, people need the last hour first, and then the last day. So objects up to
+ * these ages are registered ahead of the others. Queries read a little before their range.
+ */
+const URGENT_AGES_MS = [2 * HOUR_MS, 26 * HOUR_MS];
 /** We skip this many fencing tokens, since a lost index may have issued some to running jobs. */
 const TOKEN_GAP = 1_000_000;
 
@@ -41,7 +47,7 @@ const TOKEN_GAP = 1_000_000;
  * @throws {UnavailableError} if the bucket or the log fails. The call can be retried.
  */
 export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Promise<void> {
-  const { clock, logger, state } = run.deps;
+  const { clock, completeness, logger, state } = run.deps;
   const { report } = run;
   await dropExpired(run);
   const requests = state().compaction.rebuildRequests;
@@ -49,15 +55,22 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
   if (requests === 0 && differences.size === 0) return;
   // The request in the log makes the next leader go on if we stop halfway.
   if (requests === 0) await run.record([{ type: "request-rebuild" }]);
+  const progress = new RebuildProgress(run);
+  await progress.start(differences);
+  for (const ageMs of URGENT_AGES_MS)
+    for (const blocks of differences.values()) await addRecent(run, blocks, clock.nowMs() - ageMs, progress);
   // Lists are emptied as we go, so that their memory is free by the time that the index needs it.
   const planFor = async (blocks: BlockRef[]) =>
     planShard(run, await readShard(run, blocks.splice(0)), options);
-  for (const blocks of differences.values()) {
+  for (const [shard, blocks] of differences) {
     const plan = await planFor(blocks);
+    // If we fail before the additions, the next attempt finds an index that lacks old profiles.
+    if (plan.departures.length > 0) completeness.trust(run.term, 0);
     // In this order, no query finds a profile twice, and no intact object is discarded too early.
     await run.record(plan.departures);
     await register(run, drain(plan.additions));
     await run.record(plan.discards);
+    await progress.update(shard, []);
   }
   await finishIndex(run, options);
   report.blockCount = state().index.blockCount;
@@ -74,6 +87,35 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
         command: commandForThisServer("rebuild-index", "-after-restore"),
       },
     );
+}
+
+/**
+ * Registers those of a shard's blocks that have an ID from `sinceMs` or later. That is
+ * enough for all profiles that arrived since then, because a merged block has the time of its
+ * newest source. We see only a part of the shard here, so we remove nothing. The full pass then
+ * treats the index like any other older copy, and may choose differently.
+ */
+async function addRecent(
+  run: RebuildRun,
+  differences: readonly BlockRef[],
+  sinceMs: number,
+  progress: RebuildProgress,
+): Promise<void> {
+  const { shard } = differences[0]!;
+  const gap = progress.gapOf(shard);
+  if (!gap || gap.startMs >= sinceMs || gap.endMs <= sinceMs) return;
+  const isRecent = ({ id }: BlockRef): boolean => ulidTimeMs(id) >= sinceMs;
+  const recent = differences.filter(isRecent);
+  if (recent.length === 0 || recent.length === differences.length) return;
+  const trial = run.trial();
+  const plan = await planShard(trial, await readShard(trial, recent), { dropsMissing: false });
+  if (plan.departures.length > 0 || trial.hasUnreadable) return;
+  await register(run, plan.additions);
+  await run.record(plan.discards.filter((decision) => "cause" in decision && decision.cause === "partial"));
+  await progress.update(
+    shard,
+    differences.filter((block) => !isRecent(block)),
+  );
 }
 
 /**
@@ -145,23 +187,11 @@ async function register(run: RebuildRun, additions: Iterable<Addition>): Promise
       datasets: meta.datasets.filter(({ tenant }) => tenants?.includes(tenant) ?? true),
     });
   };
-  const send = async (packedBlocks: readonly Uint8Array[]): Promise<void> => {
-    if (packedBlocks.length === 0) return;
+  for await (const packedBlocks of inCommands(mapUnordered(additions, CONCURRENT_META_READS, pack))) {
     run.expectSameTerm();
     const [rejection] = await run.deps.registry.register({ packedBlocks, isRestored: true }, run.signal);
     if (rejection)
       throw new UnavailableError(`cannot register a block: ${rejection.reason}: block=${rejection.block}`);
     run.report.added += packedBlocks.length;
-  };
-  const batch: Uint8Array[] = [];
-  let batchBytes = 0;
-  for await (const packed of mapAhead(additions, CONCURRENT_META_READS, pack)) {
-    if (batchBytes + packed.length > BATCH_BYTES) {
-      await send(batch.splice(0));
-      batchBytes = 0;
-    }
-    batch.push(packed);
-    batchBytes += packed.length;
   }
-  await send(batch);
 }

@@ -5,6 +5,7 @@ import { blockObjectKey, type ObjectStore } from "@hearth/object-store";
 import {
   type RebuildIndexResponse,
   RebuildIndexResponse_ProblemSchema,
+  RebuildIndexResponseSchema,
 } from "@hearth/proto/hearth/metastore/v1";
 import { type Clock, type Random, scaledLimit, Semaphore, type Stepwise, TimeSlicer } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -22,18 +23,20 @@ import type { BlockRegistry } from "../../leader/proposals/block-registry.ts";
 import type { CommandProposer } from "../../leader/proposals/command-proposer.ts";
 import type { Cutoffs } from "../../leader/retention/cutoffs.ts";
 import type { MetastoreState } from "../../state/metastore-state.ts";
+import type { Completeness } from "../completeness.ts";
 
 export interface RebuildDeps {
   readonly objectStore: Pick<ObjectStore, "getRange" | "head" | "list">;
   readonly state: () => MetastoreState;
   /** Returns the Raft term of this node. */
   readonly term: () => number;
+  readonly completeness: Completeness;
   readonly proposer: Pick<CommandProposer, "record">;
   readonly registry: Pick<BlockRegistry, "register">;
   readonly cutoffs: Pick<Cutoffs, "readPastExpiry">;
   readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Logger;
+  readonly logger: Pick<Logger, "error" | "info" | "warn">;
 }
 
 /** docs/operations/backup-and-recovery.md says what an operator can do about each kind. */
@@ -57,11 +60,14 @@ export class RebuildRun {
   lastToken = 0;
   /** Whether objects may be left that the index doesn't know, and that nothing replaces. */
   hasLeftovers = false;
+  /** The objects that could not be read. */
+  readonly unreadable: BlockRef[] = [];
+  /** The Raft term in which the rebuild began. */
+  readonly term: number;
   /** The IDs of the rollups that the index did not know. */
   readonly foundRollups = new Set<string>();
   readonly #metadata = new Kept<Uint8Array>(scaledLimit(KEPT_BYTES.metadata));
   readonly #digests = new Kept<string>(scaledLimit(KEPT_BYTES.digests));
-  readonly #term: number;
   readonly #slicer: TimeSlicer;
   readonly #reads = new Semaphore(CONCURRENT_META_READS);
 
@@ -69,12 +75,18 @@ export class RebuildRun {
     this.deps = deps;
     this.report = report;
     this.signal = signal;
-    this.#term = deps.term();
+    this.term = deps.term();
     this.#slicer = new TimeSlicer(deps.clock);
   }
 
   get hasUnreadable(): boolean {
     return "unreadable" in this.report.problemCounts;
+  }
+
+  /** Returns a run for a plan that the full pass repeats, so that nothing is reported twice. */
+  trial(): RebuildRun {
+    const logger = { info() {}, warn() {}, error() {} };
+    return new RebuildRun({ ...this.deps, logger }, create(RebuildIndexResponseSchema), this.signal);
   }
 
   /** Runs a long computation without blocking the thread. */
@@ -96,6 +108,7 @@ export class RebuildRun {
     if (metaBytes) return { type: "read", key, meta: decodeBlockMeta(metaBytes), metaBytes };
     const outcome = await this.#reads.run(fetch, this.signal);
     expectSupported(outcome);
+    if (outcome.type === "rejected" && outcome.rejection.kind === "unreadable") this.unreadable.push(block);
     if (outcome.type !== "read") return outcome;
     const { meta } = outcome;
     this.lastToken = Math.max(this.lastToken, meta.origin?.lineage?.token ?? 0);
@@ -130,7 +143,7 @@ export class RebuildRun {
 
   /** @throws {UnavailableError} if another leader may have changed the index since we began. */
   expectSameTerm(): void {
-    if (this.deps.term() !== this.#term) throw new UnavailableError("the leader changed during the rebuild");
+    if (this.deps.term() !== this.term) throw new UnavailableError("the leader changed during the rebuild");
   }
 
   /**

@@ -8,7 +8,7 @@ import {
 import { deadline, Semaphore, type TaskGroup, untilAborted } from "@hearth/runtime";
 import type { BucketOwnership } from "../../leader/ownership/bucket-ownership.ts";
 import type { DeletionRegistry } from "../../leader/proposals/deletion-registry.ts";
-import { rebuildIndex } from "./rebuild-index.ts";
+import { rebuildIndex, type RebuildOptions } from "./rebuild-index.ts";
 import { RebuildRun, type RebuildDeps } from "./rebuild-run.ts";
 
 export interface RebuildsDeps extends RebuildDeps {
@@ -40,6 +40,7 @@ const POLL_MS = 1_000;
 export class Rebuilds {
   readonly #deps: RebuildsDeps;
   readonly #lock = new Semaphore(1);
+  #finishedCount = 0;
   #requested: { id: string; report: RebuildIndexResponse; done: Promise<void> } | undefined;
 
   constructor(deps: RebuildsDeps) {
@@ -52,16 +53,20 @@ export class Rebuilds {
   }
 
   /**
-   * Adds what the index has missed since `completeUntilMs`, or runs a pending rebuild.
+   * Adds what the index has missed since it was last complete, or runs a pending rebuild.
    *
    * @throws if the bucket or the log fails. The call can be retried.
    */
-  async catchUp(completeUntilMs: number, signal: AbortSignal): Promise<void> {
-    const run = new RebuildRun(this.#deps, create(RebuildIndexResponseSchema), signal);
-    const rebuild = () =>
-      rebuildIndex(run, { sinceMs: this.isPending ? 0 : completeUntilMs - MARGIN_MS, dropsMissing: false });
-    await this.#lock.run(rebuild, signal);
-    if (run.hasUnreadable) throw new UnavailableError("some blocks could not be read");
+  async catchUp(signal: AbortSignal): Promise<void> {
+    const finishedCount = this.#finishedCount;
+    await this.#lock.run(async () => {
+      // An operator's rebuild may have done the work while we waited.
+      if (this.#finishedCount > finishedCount && !this.isPending) return;
+      const sinceMs = this.isPending ? 0 : Math.max(1, this.#deps.completeness.completeUntilMs - MARGIN_MS);
+      const run = new RebuildRun(this.#deps, create(RebuildIndexResponseSchema), signal);
+      await this.#run(run, { sinceMs, dropsMissing: false });
+      if (run.hasUnreadable) throw new UnavailableError("some blocks could not be read");
+    }, signal);
   }
 
   /**
@@ -97,13 +102,25 @@ export class Rebuilds {
   }
 
   async #rebuild(report: RebuildIndexResponse, dropsMissing: boolean, stop: AbortSignal): Promise<void> {
-    const { clock, deletions, expectLeader, ownership, proposer } = this.#deps;
+    const { clock, completeness, deletions, expectLeader, ownership, proposer } = this.#deps;
     report.tookOver = await ownership.takeOver(stop);
     expectLeader();
-    if (report.tookOver) await clock.sleep(OWNER_CHANGE_MS, stop);
+    if (report.tookOver) {
+      completeness.forget();
+      await clock.sleep(OWNER_CHANGE_MS, stop);
+    }
     await proposer.record([{ type: "request-rebuild" }], stop);
     await deletions.restore(stop);
     await deletions.updateRecords(stop);
-    await rebuildIndex(new RebuildRun(this.#deps, report, stop), { sinceMs: 0, dropsMissing });
+    await this.#run(new RebuildRun(this.#deps, report, stop), { sinceMs: 0, dropsMissing });
+  }
+
+  async #run(run: RebuildRun, options: RebuildOptions): Promise<void> {
+    const { completeness } = this.#deps;
+    const from = completeness.now();
+    await rebuildIndex(run, options);
+    if (run.hasUnreadable) return;
+    this.#finishedCount++;
+    completeness.noteRegistered(from);
   }
 }

@@ -39,6 +39,7 @@ const [early, late] = segments as [BlockObject, BlockObject];
 const outputs = mergedBlocks([early.meta, late.meta], random).map((meta) => blockObject(meta.id, meta));
 const idsOf = (objects: readonly BlockObject[]): string[] => objects.map(({ meta }) => meta.id);
 const EVERYTHING = { tenants: ["acme"], startTimeMs: 0n, endTimeMs: BigInt(2 * START_MS) };
+const WARNING = { incompleteness: { isError: false } };
 
 let folder: string;
 let bucket: ObjectStore;
@@ -97,7 +98,7 @@ async function firstFullResponse({ query }: Node): Promise<string[]> {
   await until(async () => {
     const response = await query.queryMetadata(EVERYTHING).catch(() => undefined);
     ids = response?.blocks.map(({ id }) => id) ?? [];
-    return response?.newBlocksWait === false;
+    return response !== undefined && !response.incompleteness;
   });
   return ids;
 }
@@ -163,7 +164,7 @@ describe("an older copy of a metastore's disk", () => {
     await store((await restart("disk")).nodes, early);
     await putObjects(bucket, [blockObject(late.meta.id, { ...late.meta, formatVersion: 6 })]);
     const node = await restart("disk");
-    expect(await node.query.queryMetadata(EVERYTHING)).toMatchObject({ newBlocksWait: true });
+    expect(await node.query.queryMetadata(EVERYTHING)).toMatchObject(WARNING);
     await putObjects(bucket, [late]);
     expect(await firstFullResponse(node)).toEqual(idsOf(segments));
   });
@@ -181,7 +182,7 @@ describe("an older copy of a metastore's disk", () => {
         query.queryMetadata(EVERYTHING),
         query.queryMetadataLabels(EVERYTHING),
       ]);
-      expect(responses).toMatchObject([{ newBlocksWait: true }, { newBlocksWait: true }]);
+      expect(responses).toMatchObject([WARNING, WARNING]);
       await running.disposeAsync();
       failing = undefined;
       expect(await firstFullResponse(await restart("copy"))).toEqual(idsOf(segments));

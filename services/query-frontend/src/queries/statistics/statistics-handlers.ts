@@ -10,6 +10,7 @@ import { onlyTenant } from "@hearth/tenancy";
 
 import { SAMPLE_SECTIONS, sectionBytes, type PlannedBlock } from "../../plan/planned-blocks.ts";
 import { queryError } from "../../query-errors.ts";
+import { readIndex } from "../../read-index.ts";
 import { allowedRange, type QueryCall, type QueryFrontend } from "../../query-frontend.ts";
 import { labelMatchers, type Matcher } from "../../request/selectors.ts";
 
@@ -96,7 +97,7 @@ export async function getProfileStats(
 ): Promise<MessageInitShape<typeof GetProfileStatsResponseSchema>> {
   const tenant = onlyTenant(call.tenants, `expected 1 tenant, got ${call.tenants.length}`);
   try {
-    const stats = await frontend.metadata.getTenant({ tenant }, call.signal);
+    const stats = await readIndex(frontend, call, () => frontend.metadata.getTenant({ tenant }, call.signal));
     return {
       dataIngested: stats.dataIngested,
       oldestProfileTime: stats.oldestProfileTimeMs,

@@ -125,7 +125,7 @@ export async function getGroupTotals(
     step,
     groupBy: request.groupBy,
     maxGroups: request.maxGroups,
-    isProvisional: call.warnings.lacksNewestProfiles,
+    isProvisional: call.warnings.isProvisional,
   };
   return preEncodedResponse(GetGroupTotalsResponseSchema, call, (format) =>
     frontend.merger.run("groupTotals", { ...parts, format }, call),

@@ -7,16 +7,19 @@ import {
   type Fault,
   type ObjectOperation,
 } from "@hearth/object-store/testing";
-import { seededRandom, systemClock } from "@hearth/runtime";
+import { seededRandom, systemClock, TaskGroup } from "@hearth/runtime";
+import { ManualClock, settled } from "@hearth/testing";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
-import { OBJECT_GONE } from "./proposals/block-registry.ts";
-import { REMOVED_AS_ORPHAN } from "../compaction/compaction.ts";
-import { recoverDeadLetters } from "./dead-letters.ts";
-import type { BlockRejection } from "../state/metastore-state.ts";
-import { metastoreMetrics } from "../metrics/metrics.ts";
-import { blockObject, putObjects } from "../../test/support/block-objects.ts";
-import { START_MS, ulidAt } from "../../test/support/blocks.ts";
+import { OBJECT_GONE } from "../../leader/proposals/block-registry.ts";
+import { REMOVED_AS_ORPHAN } from "../../compaction/compaction.ts";
+import { Completeness } from "../completeness.ts";
+import { leaveOutIntact } from "../rebuild/faulty-blocks.ts";
+import { DeadLetters } from "./dead-letters.ts";
+import { type BlockRejection, MetastoreState } from "../../state/metastore-state.ts";
+import { metastoreMetrics } from "../../metrics/metrics.ts";
+import { blockObject, putObjects } from "../../../test/support/block-objects.ts";
+import { START_MS, ulidAt } from "../../../test/support/blocks.ts";
 
 const random = seededRandom(1);
 const id = ulidAt(START_MS, random);
@@ -36,13 +39,7 @@ beforeEach(() => {
   objectStore = new MemoryObjectStore({ clock: systemClock });
 });
 
-/**
- * Runs one round of dead letter recovery.
- *
- * @returns the IDs of the registered blocks, the dead letters left in the bucket, the statuses
- *   recorded in metrics, and the levels of the logged messages.
- */
-async function recover(rejections: readonly BlockRejection[] = [], bucket: ObjectStore = objectStore) {
+function setUp(rejections: readonly BlockRejection[], bucket: ObjectStore, clock = systemClock) {
   const registered: string[] = [];
   const registry = {
     async register({ packedBlocks }: { packedBlocks: readonly Uint8Array[] }) {
@@ -54,9 +51,39 @@ async function recover(rejections: readonly BlockRejection[] = [], bucket: Objec
   };
   const metricRegistry = new MetricRegistry();
   const { logger, events } = memoryLogger();
-  const metrics = metastoreMetrics(metricRegistry);
-  const deps = { objectStore: bucket, registry, metrics, logger, clock: systemClock, random };
-  await recoverDeadLetters(deps, never);
+  const state = new MetastoreState();
+  state.compaction.isKnown = (block) => registered.includes(block);
+  const completeness = new Completeness({
+    clock,
+    term: () => 1,
+    isRebuilding: () => false,
+    isSuspended: () => false,
+  });
+  const deadLetters = new DeadLetters({
+    objectStore: bucket,
+    registry,
+    logger,
+    clock,
+    random,
+    completeness,
+    metrics: metastoreMetrics(metricRegistry),
+    state: () => state,
+    proposer: { record: async (decisions) => state.compaction.record(decisions, state.now) },
+    tasks: new TaskGroup(() => {}),
+  });
+  return { deadLetters, completeness, registered, events, metricRegistry, state };
+}
+
+/**
+ * Runs one round of dead letter recovery.
+ *
+ * @returns the IDs of the registered blocks, the dead letters left in the bucket, the statuses
+ *   recorded in metrics, and the levels of the logged messages.
+ */
+async function recover(rejections: readonly BlockRejection[] = [], bucket: ObjectStore = objectStore) {
+  const { deadLetters, registered, events, metricRegistry } = setUp(rejections, bucket);
+  await deadLetters.recover(never);
+  await settled();
   const letters: string[] = [];
   for await (const entry of objectStore.list("dlq", {}, never)) {
     if (entry.type === "object") letters.push(entry.key);
@@ -77,21 +104,33 @@ describe("a dead letter", () => {
   it.each([4, 6])("stays where it is if its block has format %i", async (formatVersion) => {
     const other = blockObject(id, { formatVersion });
     await put([other, { key: letterKey, bytes: encodeBlockMeta(other.meta) }]);
-    expect(await recover()).toEqual({
-      registered: [],
-      letters: [letterKey],
-      statuses: [],
-      logged: ["error"],
-    });
+    const { deadLetters, completeness, events } = setUp([], objectStore);
+    await expect(deadLetters.recover(never)).rejects.toThrow("cannot be registered yet");
+    expect(events).toMatchObject([{ level: "error" }]);
+    expect(await objectStore.head(letterKey, never)).toBeDefined();
+    expect(completeness.gap).toMatchObject({ startMs: START_MS });
   });
 
   it("outlasts one wrong response that its block does not exist", async () => {
     await put([segment, { key: letterKey, bytes: goodLetter }]);
-    expect(await recover([{ block: id, ...OBJECT_GONE }])).toMatchObject({
-      letters: [letterKey],
-      statuses: [],
-    });
+    await expect(recover([{ block: id, ...OBJECT_GONE }])).rejects.toThrow("cannot be registered yet");
     expect(await recover()).toMatchObject({ registered: [id], letters: [] });
+  });
+
+  it("makes queries warn about its segment when it is moved aside", async () => {
+    await put([{ key: letterKey, bytes: noLetter }]);
+    const { deadLetters, state } = setUp([], objectStore);
+    await deadLetters.recover(never);
+    const query = { tenants: ["acme"], startMs: START_MS - 1, endMs: START_MS };
+    expect(state.compaction.leftOut.concerning(query, 1)).toMatchObject([{ id }]);
+  });
+
+  it("does not register a segment that a rebuild has left out as a possible duplicate", async () => {
+    await put([segment, { key: letterKey, bytes: goodLetter }]);
+    const { deadLetters, registered, state } = setUp([], objectStore);
+    state.compaction.record([leaveOutIntact(segment.meta, otherId)], state.now);
+    await deadLetters.recover(never);
+    expect(registered).toEqual([]);
   });
 
   it("is registered and removed", async () => {
@@ -162,4 +201,50 @@ describe("a dead letter", () => {
       expect(await objectStore.get(letterKey, never)).toEqual(noLetter);
     },
   );
+});
+
+describe("a backlog of 1,280 dead letters, on a bucket that takes 30 ms", () => {
+  const ids = Array.from({ length: 1_280 }, (_, second) => ulidAt(START_MS + 1_000 * second, random));
+
+  async function setUpBacklog() {
+    const metas = ids.map((each) => blockObject(each).meta);
+    await put(metas.map((meta) => ({ key: deadLetterKey(meta), bytes: encodeBlockMeta(meta) })));
+    const clock = new ManualClock();
+    const requests: string[] = [];
+    const plan = ({ name }: ObjectOperation): Fault => (requests.push(name), { delayMs: 30 });
+    const parts = setUp([], new FaultyObjectStore(objectStore, { clock, plan }), clock);
+    return { ...parts, clock, requests };
+  }
+
+  it("is registered in 21 round trips, and deleted afterwards", async () => {
+    const { clock, deadLetters, registered } = await setUpBacklog();
+    const count = deadLetters.recover(never);
+    await clock.advance(21 * 30);
+    expect(registered.toSorted()).toEqual(ids);
+    expect(await count).toBe(ids.length);
+    await clock.advance(20 * 30);
+    expect(objectStore.copy().size).toBe(0);
+  });
+
+  it("leaves a gap that shrinks from its newest end", async () => {
+    const { clock, completeness, deadLetters } = await setUpBacklog();
+    const count = deadLetters.recover(never);
+    await clock.advance(11 * 30);
+    expect(completeness.gap).toEqual({
+      startMs: START_MS,
+      endMs: START_MS + 639_001,
+      reason: expect.stringContaining("50% done"),
+    });
+    await clock.advance(10 * 30);
+    await count;
+  });
+
+  it("is not read if its blocks are registered already", async () => {
+    const { clock, deadLetters, registered, requests } = await setUpBacklog();
+    registered.push(...ids);
+    const count = deadLetters.recover(never);
+    await clock.advance(21 * 30);
+    expect(await count).toBe(0);
+    expect(new Set(requests)).toEqual(new Set(["list", "delete"]));
+  });
 });

@@ -28,10 +28,13 @@ export function startRebuildCheck(site: Installation, { seen }: World, expiredBe
       site.contents.get(id)!.meta.maxTimeMs < expiredBeforeMs,
   );
   return () => {
-    const { index } = site.server.state;
+    const { compaction: rebuilt, index } = site.server.state;
     for (const [id, sources] of rollups) {
       if (sourcesOf(id) !== sources || sources.split(",").some((one) => site.harmed.has(one))) continue;
-      if (!index.has(id)) throw new Violation("P16", `the rebuild has dropped the valid rollup ${id}`);
+      // A longer rollup that the index had given up may have come back in its place.
+      const { kind, tenant, minTimeMs } = site.contents.get(id)!.meta;
+      if (!rebuilt.rollups.isServed(tenant, rollupPeriodOf(kind, minTimeMs)!))
+        throw new Violation("P16", `the rebuild has dropped the valid rollup ${id}`);
       seen.note("rollup kept through a rebuild");
     }
     for (const { id } of expired) {

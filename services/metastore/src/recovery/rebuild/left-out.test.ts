@@ -104,3 +104,14 @@ it("a block that a faulty one bars is registered once that is discarded", async 
   await run.rebuild();
   expect([run.ids, concerning(run)]).toEqual([[kept.id], []]);
 });
+
+it("a faulty block bars no segment of another time, of which it would not make queries warn", async () => {
+  const run = new StoredState();
+  const shared = await run.push(["acme", "globex"], run.nowMs - 5 * HOUR_MS);
+  run.record([{ type: "forget-block", block: shared.id }]);
+  const sources = [await run.push(), await run.push()];
+  const [merged] = await run.merge(...sources);
+  await run.lose(...sources, merged);
+  await run.rebuild();
+  expect(run.state.index.get(shared.id)?.datasets.map(({ tenant }) => tenant)).toEqual(["acme", "globex"]);
+});

@@ -296,7 +296,15 @@ class ShardPlanner {
 
   /** Returns the faulty blocks because of which we cannot add a block for a tenant. */
   #barredBy(block: FoundBlock, tenant: string): string[] {
-    const faulty = this.#unread.get(tenant)?.filter((other) => mayOverlap(block, other)) ?? [];
+    const { times } = block;
+    // A segment that is barred for only some tenants is not left out, so only the faulty block
+    // causes a warning. That reaches only queries of its time, to which its sources belong.
+    const sharesTime = ({ id }: BlockRef): boolean => {
+      const { minTimeMs, maxTimeMs } = this.#state.index.summary(id)!;
+      return !times || (times.minTimeMs <= maxTimeMs && times.maxTimeMs >= minTimeMs);
+    };
+    const faulty =
+      this.#unread.get(tenant)?.filter((other) => mayOverlap(block, other) && sharesTime(other)) ?? [];
     return faulty.length === 0 || this.#registeredTenants(block.id).includes(tenant)
       ? []
       : faulty.map(({ id }) => id);

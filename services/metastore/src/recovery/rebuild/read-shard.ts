@@ -12,6 +12,8 @@ export interface FoundBlock extends BlockRef {
   readonly oldestMs: number;
   /** The tenants of a segment. */
   readonly tenants: readonly string[] | undefined;
+  /** The times of a segment's first and last profile, if its metadata could be read. */
+  readonly times?: Pick<BlockMeta, "minTimeMs" | "maxTimeMs"> | undefined;
 }
 
 /** A registered block whose metadata cannot be read. Without `readFailure`, it is missing. */
@@ -91,7 +93,8 @@ async function readInto(content: ShardContent, run: RebuildRun, blocks: readonly
 }
 
 function foundBlock({ id, tenant, shard, sizeBytes }: BlockRef, meta: BlockMeta): FoundBlock {
-  const { kind } = meta;
+  const { kind, minTimeMs, maxTimeMs } = meta;
+  const times = kind.type === "segment" ? { minTimeMs, maxTimeMs } : undefined;
   const tenants = kind.type === "segment" ? tenantsOf(meta) : undefined;
-  return { id, tenant, shard, kind, sizeBytes, oldestMs: oldestMsOf(meta), tenants };
+  return { id, tenant, shard, kind, sizeBytes, oldestMs: oldestMsOf(meta), tenants, times };
 }

@@ -8,6 +8,7 @@ import { grafanaChart, wholeFlameGraph } from "../system/aging/questions.ts";
 import type { FleetBucket } from "./fleet-bucket.ts";
 
 const UNKNOWN_SPAN = "0123456789abcdef";
+const CPU_LEVELS = { profileTypeId: CPU, labelSelector: "{}", includePoints: true };
 
 interface Range {
   readonly start: number;
@@ -21,15 +22,12 @@ export function fleetQuestions(
   const range = { start, end };
   const all = { profileTypeID: CPU, labelSelector: "{}", start, end: end - 1 };
   return {
-    start: async (send) => {
-      const labelNames = ["service_name", "__profile_type__", ...NAMESPACE_LABELS, ...SENDER_LABELS];
-      await send([`${QUERIER}/GetProfileStats`, {}]);
-      await send([`${QUERIER}/Series`, { labelNames, start, end: end - 1 }]);
-      const note = await listChanges(send, { ...range, skipChecks: true });
-      await send([`${ANALYSIS}/ListOutliers`, range]);
-      return note;
+    start: async (send) => `${await listServices(send, range)}, then ${await annotateServices(send, range)}`,
+    checks: async (send) => {
+      const request = { ...range, skipChecks: false };
+      const cpu = await listChanges(send, { ...request, ...CPU_LEVELS });
+      return `${cpu}, then ${await listChanges(send, { ...request, skipLevels: true })}`;
     },
-    checks: (send) => listChanges(send, { ...range, skipChecks: false }),
     functions: async (send) => {
       const { functions } = await send<{ functions?: unknown[] }>([
         `${ANALYSIS}/ListTopFunctions`,
@@ -49,19 +47,32 @@ export function fleetQuestions(
   };
 }
 
-/** The start page asks about CPU time, and then for the findings of all other types. */
-async function listChanges(send: Send, request: Range & { readonly skipChecks: boolean }): Promise<string> {
-  const notes: string[] = [];
-  for (const scope of [
-    { profileTypeId: CPU, labelSelector: "{}", includePoints: true },
-    { skipLevels: true },
-  ]) {
-    const { services = [], pendingChecks = 0 } = await send<{ services?: unknown[]; pendingChecks?: number }>(
-      [`${ANALYSIS}/ListChanges`, { ...request, ...scope }],
-    );
-    notes.push(`${services.length} rows with ${pendingChecks} pending checks`);
-  }
-  return notes.join(", then ");
+/** Sends the requests after which the start page shows its list, in the same order as the UI. */
+export async function listServices(send: Send, range: Range): Promise<string> {
+  const labelNames = ["service_name", "__profile_type__", ...NAMESPACE_LABELS, ...SENDER_LABELS];
+  await send([`${QUERIER}/GetProfileStats`, {}]);
+  const [note] = await Promise.all([
+    listChanges(send, { ...range, ...CPU_LEVELS, skipChecks: true }),
+    send([`${QUERIER}/Series`, { labelNames, start: range.start, end: range.end - 1 }]),
+  ]);
+  return note;
+}
+
+/** Sends the requests with which the start page then adds outliers and other types' findings. */
+export async function annotateServices(send: Send, range: Range): Promise<string> {
+  const [note] = await Promise.all([
+    listChanges(send, { ...range, labelSelector: "{}", skipLevels: true, skipChecks: true }),
+    send([`${ANALYSIS}/ListOutliers`, { ...range, labelSelector: "{}" }]),
+  ]);
+  return note;
+}
+
+async function listChanges(send: Send, request: object): Promise<string> {
+  const { services = [], pendingChecks = 0 } = await send<{ services?: unknown[]; pendingChecks?: number }>([
+    `${ANALYSIS}/ListChanges`,
+    request,
+  ]);
+  return `${services.length} rows with ${pendingChecks} pending checks`;
 }
 
 async function searchSpan(send: Send, range: Range, spanId: string): Promise<string> {

@@ -6,8 +6,8 @@
  *
  *   DATA: [--services 50] [--cores 500] [--minutes 12] [--hours 50] [--full-hours 5] [--spans 0]
  *     [--ebpf]
- *   OPTIONS: --dir, --compact, --memory-limit, --fresh, --repeat, --exact, --explain and --flag,
- *     as for `aging`
+ *   OPTIONS: --dir, --compact, --memory-limit, --fresh, --repeat, --exact, --explain,
+ *     --slow-bucket and --flag, as for `aging`
  *
  * One block of `--minutes` is repeated for `--hours`, with a daily release of each service.
  * `--spans` is the share of CPU samples with a span ID. To save disk space, blocks older than

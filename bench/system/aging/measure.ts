@@ -8,6 +8,7 @@ import { type TimeSpan } from "@hearth/block";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { ServerProcess } from "../../../test/support/server-process.ts";
+import { describeRequests, SlowBucket } from "../../../test/support/slow-bucket.ts";
 import { cpuSecondsOf, peakMibOf, resetPeakOf } from "../../support/process-cpu.ts";
 import { ask, type Call, EXACT } from "./ask.ts";
 import { compact, register, startForQuestions } from "./serve.ts";
@@ -20,6 +21,7 @@ export const MEASURE_OPTIONS = {
   repeat: { type: "string", default: "1" },
   exact: { type: "boolean" },
   explain: { type: "boolean" },
+  "slow-bucket": { type: "boolean" },
   flag: { type: "string", multiple: true },
 } as const;
 
@@ -71,12 +73,18 @@ export async function measure(
   const headers = { ...(options.exact && EXACT), ...(options.explain && { "x-hearth-explain": "true" }) };
   if (!existsSync(join(dir, "metastore"))) await register(dir);
   if (options.compact) await compact(dir, flags);
+  await using bucket = options["slow-bucket"] ? await SlowBucket.start() : undefined;
+  bucket?.s3.addFolder(join(dir, "bucket"));
+  flags.push(...(bucket?.s3.flags ?? []));
   await using shared = fresh ? undefined : await startForQuestions(dir, flags);
   for (const { title, question } of questions) {
     const runs: Run[] = [];
     while (runs.length < Number(options.repeat)) {
       await using own = fresh ? await startForQuestions(dir, flags) : undefined;
-      runs.push(await run((own ?? shared)!, question, headers));
+      bucket?.takeRequests();
+      const result = await run((own ?? shared)!, question, headers);
+      const requests = bucket ? [describeRequests(bucket.takeRequests())] : [];
+      runs.push({ ...result, notes: [...result.notes, ...requests] });
     }
     report(title, runs);
   }

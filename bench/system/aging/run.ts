@@ -3,7 +3,7 @@
  *
  *   npm run bench -- aging [ask] [DATA] [--dir DIR] [--compact] [--memory-limit 512MiB]
  *     [--hours 1,24] [--ask flame,again,region,analyze,compare] [--fresh] [--repeat 3] [--exact]
- *     [--explain] [--flag=-query-backend.client-timeout=300s]...
+ *     [--explain] [--slow-bucket] [--flag=-query-backend.client-timeout=300s]...
  *   npm run bench -- aging write --dir DIR [DATA]
  *   npm run bench -- aging merge [DATA]
  *
@@ -25,7 +25,8 @@
  * `--compact` first lets compaction finish, which builds the rollups. `--fresh` starts the server
  * again for each question, and `--repeat` prints the median of several runs. `--exact` forbids
  * estimates, and `--explain` prints what each query has read. `--dir` keeps the data, and a later
- * run with the same folder uses it in place of DATA.
+ * run with the same folder uses it in place of DATA. `--slow-bucket` serves the data with the latency
+ * and the errors of S3, and prints each question's round trips, requests, bytes and price.
  *
  * `write` only writes the blocks, into DIR/bucket. `merge` measures the memory of a merge, and of a
  * rewrite of its output. Its default is four blocks of level 2, of 10 minutes each.

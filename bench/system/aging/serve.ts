@@ -61,7 +61,7 @@ function start(dir: string, flags: readonly string[]): Promise<ServerProcess> {
   return ServerProcess.start({ dir, flags: [...FLAGS, ...flags], isTuned: true });
 }
 
-async function hasJobs({ url }: ServerProcess): Promise<boolean> {
+export async function hasJobs({ url }: ServerProcess): Promise<boolean> {
   const headers = { accept: "application/json", "x-scope-orgid": TENANT };
   const response = await fetch(`${url}/compaction`, { headers });
   if (!response.ok) throw new Error(`cannot read the state of compaction: ${await response.text()}`);

@@ -88,6 +88,6 @@ async function measurePhase(
   }
 }
 
-function announce(phase: string): void {
+export function announce(phase: string): void {
   console.error(`${Math.round(process.uptime())} s, load ${loadavg()[0]!.toFixed(1)}: ${phase}`);
 }

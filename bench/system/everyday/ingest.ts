@@ -65,6 +65,6 @@ export class Ingest {
   #send(profile: PreparedProfile, ageMs: number): Promise<unknown> {
     const unixMs = Math.round(systemClock.nowMs() - ageMs - INTERVAL_MS);
     const body = encodePush(profile, unixMs);
-    return Promise.all(this.#servers.map((server) => server.push(profile, unixMs, body)));
+    return Promise.all(this.#servers.map((server) => server.push([{ profile, unixMs }], body)));
   }
 }

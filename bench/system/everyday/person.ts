@@ -83,6 +83,6 @@ function diffWithEarlier(service: number): Question {
   return diff({ left, right: last(15 * MINUTE_MS, service) });
 }
 
-function last(durationMs: number, service?: number, endUnixMs = systemClock.nowMs()): Scope {
+export function last(durationMs: number, service?: number, endUnixMs = systemClock.nowMs()): Scope {
   return { service, kind: "cpu", startUnixMs: endUnixMs - durationMs, endUnixMs };
 }

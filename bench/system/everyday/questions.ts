@@ -61,18 +61,18 @@ export function diff({ left, right }: { left: Scope; right: Scope }): Question {
   };
 }
 
-export function chart(scope: Scope, groupBy: string[] = []): Question {
+export function chart(scope: Scope, groupBy: string[] = [], stepMs = INTERVAL_MS): Question {
   const widened = (ms: number): Scope => ({
     ...scope,
     startUnixMs: scope.startUnixMs - ms,
     endUnixMs: scope.endUnixMs + ms,
   });
   return {
-    ...requestOf(METHODS.selectSeries, { ...selectionOf(scope), groupBy, step: INTERVAL_MS / 1000 }),
+    ...requestOf(METHODS.selectSeries, { ...selectionOf(scope), groupBy, step: stepMs / 1000 }),
     check(response, boundsOf) {
       // Servers differ in how they count the profiles in the first and last steps.
-      const min = 0.999 * boundsOf(widened(-2 * INTERVAL_MS)).min;
-      const max = 1.02 * boundsOf(widened(2 * INTERVAL_MS)).max;
+      const min = 0.999 * boundsOf(widened(-2 * stepMs)).min;
+      const max = 1.02 * boundsOf(widened(2 * stepMs)).max;
       checkWithin(chartTotal(response), { min, max });
     },
   };

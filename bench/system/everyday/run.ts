@@ -34,10 +34,26 @@
  *   -distributor.ingestion-rate-limit-mb=10000 -distributor.ingestion-burst-size-mb=10000
  *
  * Give Pyroscope -architecture.storage=v2 as well.
+ *
+ *   npm run bench -- everyday --slow-bucket [OPTIONS]
+ *
+ * This runs nine processes on a bucket with the latency and the errors of S3. They get a thin day
+ * of history, and then five profiles a second from 20 services. It measures three parts:
+ *
+ *   load      the monthly bill for requests, and the acknowledgements, over --alone seconds
+ *   queries   the round trips in a row, requests and bytes of each question, with empty caches
+ *   rest      the monthly bill without pushes and queries, over --alone seconds
+ *
+ *   --parts load,queries,rest
+ *   --ask PATTERN        Asks only the questions whose titles match.
+ *   --writers 2          The number of segment writers. With 0, a single process runs.
+ *   --checkout DIR       Runs the server of another installed checkout.
+ *   --flag=FLAG          Passes a flag to every process. It may be repeated.
  */
 import { goldenFlags, ServerProcess } from "../../../test/support/server-process.ts";
 import { temporaryFolder } from "../../../test/support/temporary-folder.ts";
 import { runDay } from "./day.ts";
+import { measureOnBucket } from "./on-bucket.ts";
 import { type Options, parseOptions } from "./options.ts";
 import { printReport, writeMeasurements } from "./report.ts";
 import { Server } from "./server.ts";
@@ -52,6 +68,7 @@ async function main(args: string[]): Promise<number> {
     console.error(`everyday: ${(error as Error).message}`);
     return 2;
   }
+  if (options.slowBucket) return measureOnBucket(options, options.slowBucket);
   return options.targets.length > 0 ? measure(options) : measureCheckout(options);
 }
 

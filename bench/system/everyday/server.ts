@@ -32,9 +32,12 @@ export interface Timing {
   readonly endedNs: number;
 }
 
-interface Push {
+export interface TimedProfile {
   readonly profile: PreparedProfile;
   readonly unixMs: number;
+}
+
+interface Push extends TimedProfile {
   /** This monotonic time is infinite until the server acknowledges the push. */
   acknowledgedAtMs: number;
 }
@@ -75,17 +78,17 @@ export class Server {
     await waitUntil(isReady, { timeoutMs: 60_000, what: () => `${url} is ready` });
   }
 
-  /** Sends `body`, the request that holds `profile` at `unixMs`. A failure counts as a fault. */
-  async push(profile: PreparedProfile, unixMs: number, body: Uint8Array): Promise<void> {
-    const push = { profile, unixMs, acknowledgedAtMs: Infinity };
-    this.#pushes.push(push);
-    const url = `${this.target.url}/push.v1.PusherService/Push`;
+  /** Sends `body`, the request that holds `profiles`. A failure counts as a fault. */
+  async push(profiles: readonly TimedProfile[], body: Uint8Array): Promise<void> {
+    const pushes = profiles.map((each) => ({ ...each, acknowledgedAtMs: Infinity }));
+    this.#pushes.push(...pushes);
+    const url = `${this.target.pushUrl ?? this.target.url}/push.v1.PusherService/Push`;
     let response = await call(url, PUSH, body);
     // A server may close an idle connection just when we use it.
     if (response.status === 0) response = await call(url, PUSH, body);
     try {
       contentOf(response);
-      push.acknowledgedAtMs = systemClock.monotonicMs();
+      for (const push of pushes) push.acknowledgedAtMs = systemClock.monotonicMs();
       this.acknowledgementsMs.push(response.ms);
     } catch (error) {
       this.#noteFault("push", error);

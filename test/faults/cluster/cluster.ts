@@ -169,7 +169,7 @@ export class Cluster implements AsyncDisposable {
       ],
       ports: { http: before ? portOf(before.url) : await this.#newPort(), rpc: await this.#newPort() },
       isTuned: this.#options.isTuned,
-      build: this.#isStarted ? undefined : this.#options.earlierBuild,
+      build: (this.#isStarted ? undefined : this.#options.earlierBuild) ?? own.build,
       env: { ...env, NODE_OPTIONS: nodeOptions },
     });
     members[index] = member;

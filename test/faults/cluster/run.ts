@@ -1,6 +1,6 @@
 /**
- * Tests a cluster of 14 processes. The cluster runs behind haproxy and stores its data on the S3
- * test server.
+ * Tests a cluster of 14 processes. The cluster runs behind haproxy and stores its data in a bucket
+ * with the latency and the occasional errors of S3.
  *
  *   npm run suite -- cluster [--only PATTERN] [--tls] [--logs]
  *
@@ -11,9 +11,8 @@
  */
 import { parseArgs } from "node:util";
 
-import { S3TestServer } from "@hearth/testing";
-
 import { earlierSources } from "../../support/last-release.ts";
+import { SlowBucket } from "../../support/slow-bucket.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { Cluster, mutualTlsFlags, REDUNDANT_SIZES } from "./cluster.ts";
 import { replayCoreCases } from "./core-cases.ts";
@@ -22,7 +21,7 @@ import { findHaproxy, startHaproxy } from "./haproxy.ts";
 import { LIVE_MEMORY_ENV } from "./live-memory.ts";
 import { describeLoad, checkLoad } from "./load-report.ts";
 import { print } from "./print.ts";
-import { trySlowBucket } from "./slow-bucket.ts";
+import { tryHangingBucket } from "./hanging-bucket.ts";
 import { SteadyLoad } from "./steady-load.ts";
 import { buildEarlier, upgradeSteps } from "./upgrade.ts";
 
@@ -43,7 +42,8 @@ async function run(dir: string): Promise<string[]> {
   using earlier = await earlierSources();
   print(`the upgrade starts from ${earlier.name}`);
   const earlierBuild = await buildEarlier(earlier.path);
-  await using s3 = await S3TestServer.start();
+  await using bucket = await SlowBucket.start();
+  const { s3 } = bucket;
   const flags = [...s3.flags, "-compaction-worker.start-delay=0s", ...(values.tls ? mutualTlsFlags : [])];
   await using cluster = await Cluster.start({
     dir,
@@ -58,7 +58,7 @@ async function run(dir: string): Promise<string[]> {
     return [
       ...(selection.test("golden") ? await replayCoreCases(proxy.url) : []),
       ...(await disruptUnderLoad(cluster, proxy.url)),
-      ...(selection.test("slow bucket") ? await trySlowBucket(cluster, s3) : []),
+      ...(selection.test("hanging bucket") ? await tryHangingBucket(cluster, s3) : []),
     ];
   } finally {
     if (values.logs) print(cluster.logs);

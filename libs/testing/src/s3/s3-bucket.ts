@@ -1,4 +1,6 @@
 import { hash } from "node:crypto";
+import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
+import { join, relative } from "node:path";
 
 export interface S3Reply {
   readonly status: number;
@@ -11,30 +13,47 @@ export interface StoredObject {
   readonly modified: Date;
 }
 
+/** An object in memory or in a file. */
+interface Content {
+  readonly sizeBytes: number;
+  readonly modified: Date;
+  read(start: number, end: number): Buffer;
+}
+
 /** The in-memory bucket of the test server. Each operation returns the reply that S3 would send. */
 export class S3Bucket {
   readonly objects = new Map<string, StoredObject>();
+  readonly #files = new Map<string, Content>();
+
+  /** Adds the files of a folder as objects, without loading them. They are never changed. */
+  addFolder(folder: string): void {
+    for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
+      const path = join(entry.parentPath, entry.name);
+      if (entry.isFile()) this.#files.set(relative(folder, path), fileContent(path));
+    }
+  }
 
   put(key: string, object: StoredObject, ifNoneMatch: string | undefined): S3Reply {
-    if (ifNoneMatch === "*" && this.objects.has(key)) return errorReply(412, "PreconditionFailed");
+    if (ifNoneMatch === "*" && this.#contentOf(key)) return errorReply(412, "PreconditionFailed");
     this.objects.set(key, object);
     return { status: 200, headers: { etag: `"${hash("md5", object.bytes)}"` } };
   }
 
   get(key: string, range: string | undefined): S3Reply {
-    const object = this.objects.get(key);
+    const object = this.#contentOf(key);
     if (object === undefined) return errorReply(404, "NoSuchKey");
     const headers = { "last-modified": object.modified.toUTCString() };
-    if (range === undefined) return { status: 200, headers, body: object.bytes };
+    if (range === undefined) return { status: 200, headers, body: object.read(0, object.sizeBytes) };
     const [first = 0, last = 0] = range.slice("bytes=".length).split("-").map(Number);
-    const body = object.bytes.subarray(first, last + 1);
+    const body = object.read(first, Math.min(last + 1, object.sizeBytes));
     if (body.length === 0) return errorReply(416, "InvalidRange");
-    const contentRange = `bytes ${first}-${first + body.length - 1}/${object.bytes.length}`;
+    const contentRange = `bytes ${first}-${first + body.length - 1}/${object.sizeBytes}`;
     return { status: 206, headers: { ...headers, "content-range": contentRange }, body };
   }
 
   delete(key: string): S3Reply {
     this.objects.delete(key);
+    this.#files.delete(key);
     return { status: 204 };
   }
 
@@ -48,7 +67,7 @@ export class S3Bucket {
       const slash = query.has("delimiter") ? key.indexOf("/", prefix.length) : -1;
       return slash === -1 ? key : key.slice(0, slash + 1);
     };
-    const keys = [...this.objects.keys()].filter(
+    const keys = [...this.objects.keys(), ...this.#files.keys()].filter(
       (key) => key.startsWith(prefix) && compare(key, query.get("start-after") ?? "") > 0,
     );
     const names = [...new Set(keys.map(nameOf))]
@@ -63,13 +82,20 @@ export class S3Bucket {
     return { status: 200, body: `<ListBucketResult>${elements(more)}${entries}</ListBucketResult>` };
   }
 
+  #contentOf(key: string): Content | undefined {
+    const object = this.objects.get(key);
+    if (object === undefined) return this.#files.get(key);
+    const { bytes, modified } = object;
+    return { sizeBytes: bytes.length, modified, read: (start, end) => bytes.subarray(start, end) };
+  }
+
   #entry(name: string): string {
-    const object = this.objects.get(name);
+    const object = this.#contentOf(name);
     if (object === undefined) return `<CommonPrefixes>${elements({ Prefix: name })}</CommonPrefixes>`;
     const fields = {
       Key: name,
       ETag: '"0"',
-      Size: String(object.bytes.length),
+      Size: String(object.sizeBytes),
       LastModified: object.modified.toISOString(),
     };
     return `<Contents>${elements(fields)}</Contents>`;
@@ -78,6 +104,18 @@ export class S3Bucket {
 
 export function errorReply(status: number, code: string, details: Record<string, string> = {}): S3Reply {
   return { status, body: `<Error>${elements({ Code: code, ...details })}</Error>` };
+}
+
+function fileContent(path: string): Content {
+  const { size, mtime } = statSync(path);
+  function read(start: number, end: number): Buffer {
+    const bytes = Buffer.alloc(Math.max(0, end - start));
+    const file = openSync(path, "r");
+    readSync(file, bytes, 0, bytes.length, start);
+    closeSync(file);
+    return bytes;
+  }
+  return { sizeBytes: size, modified: mtime, read };
 }
 
 function elements(fields: Readonly<Record<string, string | undefined>>): string {

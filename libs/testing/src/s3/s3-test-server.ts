@@ -62,6 +62,8 @@ export class S3TestServer implements AsyncDisposable {
    * injected.
    */
   plan: (call: S3Call) => S3Fault | undefined = () => undefined;
+  /** Called before each response, with the size of the request's and the response's bodies. */
+  onResponse: (call: S3Call, sizeBytes: number) => void = () => {};
   region = "us-east-1";
   /** How far the server's clock is ahead of the real time. */
   skewMs = 0;
@@ -91,6 +93,11 @@ export class S3TestServer implements AsyncDisposable {
 
   get objects(): Map<string, StoredObject> {
     return this.#bucket.objects;
+  }
+
+  /** Also serves the files of a folder, which may be too large for memory. */
+  addFolder(folder: string): void {
+    this.#bucket.addFolder(folder);
   }
 
   /** The command-line flags that make a Hearth process use this server as its object storage. */
@@ -131,7 +138,9 @@ export class S3TestServer implements AsyncDisposable {
       else call.headers[fault.ignoresHeader] = undefined;
     }
     response.setHeader("date", this.#now.toUTCString());
-    send(response, rejection ?? this.#perform(call, url, body), fault);
+    const reply = rejection ?? this.#perform(call, url, body);
+    this.onResponse(call, body.length + Buffer.byteLength(reply.body ?? ""));
+    send(response, reply, fault);
   }
 
   #perform({ operation, key, headers }: S3Call, url: URL, bytes: Buffer): S3Reply {

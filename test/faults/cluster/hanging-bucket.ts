@@ -24,29 +24,31 @@ type ThreadSizes = ReadonlyMap<string, number>;
  * @param cluster - its processes must have been started with `LIVE_MEMORY_ENV`.
  * @returns a description of each failed check.
  */
-export async function trySlowBucket(cluster: Cluster, s3: S3TestServer): Promise<string[]> {
+export async function tryHangingBucket(cluster: Cluster, s3: S3TestServer): Promise<string[]> {
   const urls = cluster.members("distributor").map(({ url }) => url);
   const problems: string[] = [];
   const readings: ThreadSizes[] = [];
-  s3.plan = ({ operation, key }) => (operation === "put" && key.startsWith("segments/") ? "hang" : undefined);
+  const usualPlan = s3.plan;
+  s3.plan = (call) =>
+    call.operation === "put" && call.key.startsWith("segments/") ? "hang" : usualPlan(call);
   for (let round = 0; round < ROUND_COUNT; round++) {
     const statuses = await flood({ urls, ...ROUND });
     const sizes = await threadSizes(cluster);
     readings.push(sizes);
     const memory = `${totalMb([...sizes.values()])} MB in ${sizes.size} threads`;
-    print(`slow bucket: responses ${JSON.stringify(Object.fromEntries(statuses))}, ${memory}`);
+    print(`hanging bucket: responses ${JSON.stringify(Object.fromEntries(statuses))}, ${memory}`);
     for (const status of statuses.keys())
-      if (status !== 429 && status !== 503) problems.push(`slow bucket: a push got status ${status}`);
+      if (status !== 429 && status !== 503) problems.push(`hanging bucket: a push got status ${status}`);
   }
-  s3.plan = () => undefined;
+  s3.plan = usualPlan;
   const grownMb = growthMb(readings.slice(1));
-  print(`slow bucket: the threads have grown by ${grownMb} MB`);
-  if (grownMb > MAX_GROWTH_MB) problems.push(`slow bucket: memory keeps growing: ${grownMb} MB`);
+  print(`hanging bucket: the threads have grown by ${grownMb} MB`);
+  if (grownMb > MAX_GROWTH_MB) problems.push(`hanging bucket: memory keeps growing: ${grownMb} MB`);
   const succeeds = async (): Promise<boolean> =>
     (await flood({ urls, durationMs: 100, agentCount: 1 })).has(200);
   await waitUntil(succeeds, {
     timeoutMs: 10_000,
-    what: () => "pushes succeed once the bucket is fast again",
+    what: () => "pushes succeed once the bucket responds again",
   });
   return problems;
 }

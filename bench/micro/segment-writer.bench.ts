@@ -49,10 +49,11 @@ export function register(): void {
   );
 }
 
-const flushSettings = { segmentDurationMs: 500, maxSegmentBytes: 8 << 20 };
+const flushSettings = { segmentDurationMs: 500, uploadsPerHour: 2400, maxSegmentBytes: 8 << 20 };
 const busyShard = {
   openedAtMs: 10_000,
   bufferedBytes: 1,
+  batchCount: 10,
   largestPushBytes: 1,
   lastClosedAtMs: 9_999,
   earlyFlushAtMs: 10_249,

@@ -42,20 +42,15 @@ export const POLL: Poll = {
  * Returns how long a segment stays open under the given load. We find out by advancing time one
  * millisecond at a time until the segment writer's planner decides to flush.
  */
-export function segmentDurationMs(
-  streams: readonly Stream[],
-  settings: FlushSettings & { readonly uploadsPerHour: number },
-): number {
-  const bytesPerMs = (sum(streams.map((stream) => stream.profilesPerSecond)) * WIRE_BYTES_PER_PROFILE) / 1000;
+export function segmentDurationMs(streams: readonly Stream[], settings: FlushSettings): number {
+  const profilesPerMs = sum(streams.map((stream) => stream.profilesPerSecond)) / 1000;
   const earlyFlushAtMs = HOUR_MS / settings.uploadsPerHour;
   const shard = { openedAtMs: 0, lastClosedAtMs: 0, earlyFlushAtMs, isBuilding: false, isDraining: false };
-  let nowMs = 1;
-  while (
-    planFlush({ ...shard, bufferedBytes: nowMs * bytesPerMs, largestPushBytes: 0 }, nowMs, settings).type !==
-    "flush"
-  )
-    nowMs++;
-  return nowMs;
+  for (let nowMs = 1; ; nowMs++) {
+    const batchCount = nowMs * profilesPerMs;
+    const content = { batchCount, bufferedBytes: batchCount * WIRE_BYTES_PER_PROFILE, largestPushBytes: 0 };
+    if (planFlush({ ...shard, ...content }, nowMs, settings).type === "flush") return nowMs;
+  }
 }
 
 /**

@@ -13,14 +13,14 @@ export const segmentWriterSettings = defineSettings(
       min: "1ms",
       max: "1m",
       category: "basic",
-      doc: "Time after which a segment is flushed at the latest. A busy shard writes at least one segment per duration, and more within -segment-writer.uploads-per-hour.",
+      doc: "A busy shard writes at least one segment per duration, and more within -segment-writer.uploads-per-hour. Beyond that budget, a segment with fewer than 10 profiles waits up to three times as long.",
     }),
     uploadsPerHour: setting.int({
       flag: "segment-writer.uploads-per-hour",
-      default: 7200,
+      default: 2400,
       min: 0,
       category: "basic",
-      doc: "A writer flushes segments early, which shortens the wait of pushes, as long as it stores fewer segments per hour than this. Each segment is one PUT request. With the filesystem backend, where requests are free, the default is 14400. 0: never flush early.",
+      doc: "A writer flushes segments early, which shortens the wait of pushes, as long as it stores fewer segments per hour than this. Each segment is one PUT request. With the filesystem backend, where requests are free, the default is 14400. 0: never flush early, and never later than -segment-writer.segment-duration.",
     }),
     maxSegmentBytes: setting.sizeBytes({
       flag: "segment-writer.max-segment-bytes",

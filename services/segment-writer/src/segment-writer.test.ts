@@ -95,6 +95,28 @@ describe("SegmentWriter", () => {
     },
   );
 
+  it.each([
+    { name: "lone pushes are stored at once", gapMs: 2000, segments: 30, longestMs: 10 },
+    { name: "a trickle stays within the budget", gapMs: 500, segments: 40, longestMs: 1500 },
+    { name: "a light load shares segments", gapMs: 200, segments: 60, longestMs: 1000 },
+    { name: "a heavy load keeps to the segment duration", gapMs: 40, segments: 120, longestMs: 500 },
+    { name: "a local disk's budget delays nothing", gapMs: 500, segments: 120, longestMs: 10, isLocal: true },
+  ])("in a minute, $name", async ({ gapMs, segments, longestMs, isLocal }) => {
+    const { writer, clock, builder } = makeHarness({ settings: isLocal ? { uploadsPerHour: 14_400 } : {} });
+    const waitsMs: Promise<number>[] = [];
+    let before = 0;
+    for (let atMs = 0; atMs < 72_000; atMs += gapMs) {
+      if (atMs === 12_000) before = builder.inputs.length;
+      const startMs = clock.monotonicMs();
+      waitsMs.push(writer.push(push(`p${atMs}`), signal).then(() => clock.monotonicMs() - startMs));
+      await clock.advance(gapMs);
+    }
+    expect(builder.inputs.length - before).toBe(segments);
+    await clock.advance(1500);
+    // The last segment is lighter than the others.
+    expect(Math.max(...(await Promise.all(waitsMs)).slice(0, -20))).toBeLessThanOrEqual(longestMs);
+  });
+
   it("responds to a few pushes in a row after the linger, and then says when it will flush next", async () => {
     const { writer, clock } = makeHarness();
     const gapsMs = [];
@@ -102,11 +124,11 @@ describe("SegmentWriter", () => {
       gapsMs.push(writer.untilFlushMs());
       await Promise.all([writer.push(push(`p${i}`), signal), clock.advance(10)]);
     }
-    expect([...gapsMs, writer.untilFlushMs()]).toEqual([0, 0, 0, 0, 460]);
+    expect([...gapsMs, writer.untilFlushMs()]).toEqual([0, 0, 0, 0, 490]);
   });
 
   it("flushes early again soon after a peak of full segments", async () => {
-    const { writer, clock } = makeHarness({ settings: { maxSegmentBytes: 2000 } });
+    const { writer, clock } = makeHarness({ settings: { maxSegmentBytes: 2000, uploadsPerHour: 7200 } });
     const peak = Array.from({ length: 100 }, (_, i) => writer.push(push("x".repeat(2000) + i), signal));
     await Promise.all([...peak, clock.advance(8000)]);
     await Promise.all([writer.push(push("p"), signal), clock.advance(10)]);

@@ -30,6 +30,7 @@ import { withSpan, type Logger } from "@hearth/telemetry";
 
 import { flushConcurrency, type SegmentWriterSettings } from "./config.ts";
 import {
+  durationOf,
   FlushBudget,
   LINGER_MS,
   nextFlushMs,
@@ -180,7 +181,7 @@ export class SegmentWriter implements AsyncDisposable {
     const known = this.#shards.get(id);
     if (known) return known;
     for (const [otherId, other] of this.#shards) {
-      if (other.isRemovable(nowMs, this.#settings.segmentDurationMs)) this.#shards.delete(otherId);
+      if (other.isRemovable(nowMs, durationOf(0, this.#settings))) this.#shards.delete(otherId);
     }
     const shard = new Shard(id);
     this.#shards.set(id, shard);

@@ -3,10 +3,11 @@ import fc from "fast-check";
 
 import { planFlush, type ShardState } from "./plan-flush.ts";
 
-const settings = { segmentDurationMs: 500, maxSegmentBytes: 1000 };
+const settings = { segmentDurationMs: 500, uploadsPerHour: 0, maxSegmentBytes: 1000 };
 const open: ShardState = {
   openedAtMs: 10_000,
   bufferedBytes: 1,
+  batchCount: 1,
   largestPushBytes: 1,
   lastClosedAtMs: undefined,
   earlyFlushAtMs: Infinity,

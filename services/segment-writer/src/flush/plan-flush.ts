@@ -8,6 +8,8 @@
  *   share a segment.
  * - A busy shard flushes as often as the writer's budget of uploads allows (`FlushBudget`), and
  *   at least once per segment duration. A full segment is flushed at once.
+ * - A segment with few profiles is not worth an upload beyond the budget, so it stays open for up
+ *   to three segment durations. The fewer it has, the longer it waits.
  * - A push that is large enough to justify a segment of its own only waits for the linger.
  * - While the shard's previous segment is still being built (encoded as a block in a worker thread,
  *   before its upload), the open segment keeps growing, because building is the bottleneck in a
@@ -29,8 +31,14 @@ const LARGE_PUSH_SHARE = 1 / 4;
 /** How long a previously idle shard waits for more pushes before it flushes. */
 export const LINGER_MS = 10;
 
+/** A segment with this many batches is worth an upload after one segment duration. */
+const BUSY_BATCHES = 10;
+/** A segment with fewer batches waits at most this many segment durations. */
+const MAX_LIGHT_WAITS = 3;
+
 export interface FlushSettings {
   readonly segmentDurationMs: number;
+  readonly uploadsPerHour: number;
   readonly maxSegmentBytes: number;
 }
 
@@ -39,6 +47,7 @@ export interface ShardState {
   /** When the open segment received its first push, or undefined if there is no open segment. */
   readonly openedAtMs: number | undefined;
   readonly bufferedBytes: number;
+  readonly batchCount: number;
   /** The size of the largest push in the open segment. */
   readonly largestPushBytes: number;
   /** When the previous segment was closed, or undefined if there was no previous segment. */
@@ -76,11 +85,12 @@ export function planFlush(shard: ShardState, nowMs: number, settings: FlushSetti
   if (shard.isBuilding && nowMs < buildWaitEndMs) return { type: "awaitTime", atMs: buildWaitEndMs };
   const lingerEndMs = shard.openedAtMs + LINGER_MS;
   const hasLargePush = shard.largestPushBytes >= LARGE_PUSH_SHARE * settings.maxSegmentBytes;
-  const dueMs = hasLargePush ? -Infinity : nextFlushMs(shard, settings);
-  const latestMs = shard.openedAtMs + settings.segmentDurationMs;
+  const durationMs = durationOf(shard.batchCount, settings);
+  const regularMs = (shard.lastClosedAtMs ?? -Infinity) + durationMs;
+  const dueMs = hasLargePush ? -Infinity : Math.min(regularMs, shard.earlyFlushAtMs);
+  const latestMs = shard.openedAtMs + durationMs;
   const atMs = Math.min(latestMs, Math.max(lingerEndMs, dueMs));
   if (nowMs < atMs) return { type: "awaitTime", atMs };
-  const regularMs = regularFlushMs(shard, settings);
   if (hasLargePush || regularMs <= lingerEndMs) return { type: "flush", reason: "linger" };
   return { type: "flush", reason: nowMs < regularMs ? "early" : "duration" };
 }
@@ -89,12 +99,22 @@ export function planFlush(shard: ShardState, nowMs: number, settings: FlushSetti
  * Returns the earliest time of the shard's next flush, unless its segment is full or has a large
  * push.
  */
-export function nextFlushMs(shard: ShardState, settings: FlushSettings): number {
-  return Math.min(regularFlushMs(shard, settings), shard.earlyFlushAtMs);
+export function nextFlushMs(
+  { lastClosedAtMs = -Infinity, earlyFlushAtMs }: ShardState,
+  settings: FlushSettings,
+): number {
+  return Math.min(lastClosedAtMs + settings.segmentDurationMs, earlyFlushAtMs);
 }
 
-function regularFlushMs({ lastClosedAtMs = -Infinity }: ShardState, settings: FlushSettings): number {
-  return lastClosedAtMs + settings.segmentDurationMs;
+/**
+ * Returns the time between a shard's regular flushes, given the size of its open segment. It never
+ * exceeds the budget's interval unless the segment duration does, so a writer with a generous
+ * budget, as on a local disk, always keeps to the segment duration.
+ */
+export function durationOf(batchCount: number, { segmentDurationMs, uploadsPerHour }: FlushSettings): number {
+  const stretchedMs = segmentDurationMs * Math.min(BUSY_BATCHES / batchCount, MAX_LIGHT_WAITS);
+  const budgetIntervalMs = uploadsPerHour > 0 ? HOUR_MS / uploadsPerHour : 0;
+  return Math.max(segmentDurationMs, Math.min(stretchedMs, budgetIntervalMs));
 }
 
 /** The number of segments that may be flushed in quick succession after a quiet period. */

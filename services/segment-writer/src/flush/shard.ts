@@ -43,6 +43,7 @@ export class Shard {
     return {
       openedAtMs: this.#open?.openedAtMs,
       bufferedBytes: this.#open?.sizeBytes ?? 0,
+      batchCount: this.#open?.batchCount ?? 0,
       largestPushBytes: this.#open?.largestPushBytes ?? 0,
       lastClosedAtMs: this.#lastClosedAtMs,
       isBuilding: this.#buildingCount > 0,
@@ -54,8 +55,8 @@ export class Shard {
    * Returns whether the shard has been idle long enough to be discarded. At that point, a newly
    * created `Shard` would make exactly the same flush decisions.
    */
-  isRemovable(nowMs: number, segmentDurationMs: number): boolean {
+  isRemovable(nowMs: number, longestDurationMs: number): boolean {
     if (this.#open || this.#buildingCount > 0) return false;
-    return this.#lastClosedAtMs === undefined || this.#lastClosedAtMs + segmentDurationMs <= nowMs;
+    return this.#lastClosedAtMs === undefined || this.#lastClosedAtMs + longestDurationMs <= nowMs;
   }
 }

@@ -63,6 +63,7 @@ export class OpenSegment {
   /** When the segment was opened, according to the monotonic clock. */
   readonly openedAtMs: number;
   #sizeBytes = 0;
+  #batchCount = 0;
   #largestPushBytes = 0;
   readonly #datasets: (SegmentDataset & { readonly batches: Uint8Array[] })[] = [];
   /** The index of each dataset in `#datasets`, keyed first by tenant and then by service. */
@@ -78,6 +79,10 @@ export class OpenSegment {
     return this.#sizeBytes;
   }
 
+  get batchCount(): number {
+    return this.#batchCount;
+  }
+
   get largestPushBytes(): number {
     return this.#largestPushBytes;
   }
@@ -89,6 +94,7 @@ export class OpenSegment {
     const completion = Promise.withResolvers<readonly BatchFailure[]>();
     this.#pushes.push({ tenant: push.tenant, sizeBytes, datasets, completion });
     this.#sizeBytes += sizeBytes;
+    this.#batchCount += datasets.length;
     this.#largestPushBytes = Math.max(this.#largestPushBytes, sizeBytes);
     return completion.promise;
   }

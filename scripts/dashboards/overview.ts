@@ -171,8 +171,9 @@ export const overview: Dashboard = {
       {
         title: "Bucket operations",
         shows: "The requests to object storage per second. Cloud providers bill for each of them.",
-        normal: "Uploads follow the number of segment writers, and reads follow queries and compaction.",
-        action: "To save uploads, lower `-segment-writer.uploads-per-hour`.",
+        normal:
+          "Uploads follow the load, up to two per second and segment writer, and reads follow queries and compaction.",
+        action: "To save uploads, raise `-segment-writer.segment-duration`.",
         unit: "perSecond",
         queries: { "{{operation}}": rate(series("objstore_bucket_operations_total"), "operation") },
       },

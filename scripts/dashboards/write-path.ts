@@ -124,7 +124,7 @@ export const writePath: Dashboard = {
       {
         title: "Segments by reason",
         shows: "The segments that writers close per second, and why. Each one is an upload.",
-        normal: "A busy writer closes about four per second.",
+        normal: "A busy writer closes two per second, or four with a local directory.",
         action: "If most are closed because they are full, add segment writers.",
         unit: "perSecond",
         queries: { "{{reason}}": rate(series("pyroscope_segment_writer_flushes_total"), "reason") },
@@ -132,7 +132,7 @@ export const writePath: Dashboard = {
       {
         title: "Load per writer",
         shows: "The data that each segment writer receives.",
-        normal: "With many services, the writers get similar amounts.",
+        normal: "A light load goes to one writer. A heavy load of many services spreads evenly.",
         action: "Adaptive placement spreads a busy service over more shards. Check its settings.",
         unit: "bytesPerSecond",
         queries: {

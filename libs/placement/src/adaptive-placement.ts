@@ -7,6 +7,7 @@
  * distributor includes its current rules when it polls, which lets a new leader pick up where the
  * old leader left off.
  */
+import { ShardDemand } from "./shard-demand.ts";
 
 /**
  * Tells distributors how many shards to use for a busy dataset. A dataset that needs only one shard
@@ -39,6 +40,8 @@ const ADOPTING_ROUNDS = 2;
  * round of at least `roundMs`. All times passed to this class must come from a monotonic clock.
  */
 export class AdaptivePlacement {
+  /** Decides over how many shards all datasets together are spread. */
+  readonly demand = new ShardDemand();
   readonly #roundMs: number;
   readonly #limitsOf: (tenant: string) => AdaptationLimits;
   readonly #tenants = new Map<string, Map<string, DatasetLoad>>();

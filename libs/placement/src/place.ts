@@ -60,6 +60,8 @@ export function hashKey(text: string): bigint {
  * Both windows wrap around at the end.
  *
  * @param slotCount - the total number of slots, at least 1.
+ * @param shardCount - how many slots the cluster's load needs. The windows lie within these first
+ *   slots, unless the dataset needs more. The others only take over from writers that fail.
  * @param randomUnit - a uniform random number in `[0, 1)`. It is only used for `round-robin`.
  * @param maxSlots - how many slots to return, at least 1. By default, all slots are returned.
  * @remarks The algorithm must never change. If distributors disagreed about placement, a series
@@ -70,13 +72,15 @@ export function place(
   policy: PlacementPolicy,
   {
     slotCount,
+    shardCount = slotCount,
     randomUnit,
     maxSlots = slotCount,
-  }: { slotCount: number; randomUnit: number; maxSlots?: number },
+  }: { slotCount: number; shardCount?: number; randomUnit: number; maxSlots?: number },
 ): Placement {
-  const tenantSize = windowSize(policy.tenantShards, slotCount);
+  const usedCount = Math.min(slotCount, Math.max(shardCount, policy.datasetShards));
+  const tenantSize = windowSize(policy.tenantShards, usedCount);
   const datasetSize = Math.min(tenantSize, Math.max(1, policy.datasetShards));
-  const tenantStart = jumpHash(key.tenant, slotCount);
+  const tenantStart = jumpHash(key.tenant, usedCount);
   const datasetOffset = jumpHash(key.dataset, tenantSize);
   const chosen =
     policy.balancing === "round-robin"
@@ -85,10 +89,11 @@ export function place(
 
   const slots: number[] = [];
   const slotAt = (offsetInTenant: number): number =>
-    (tenantStart + (offsetInTenant % tenantSize)) % slotCount;
+    (tenantStart + (offsetInTenant % tenantSize)) % usedCount;
   for (let i = 0; i < Math.min(slotCount, maxSlots); i++) {
     if (i < datasetSize) slots.push(slotAt(datasetOffset + ((chosen + i) % datasetSize)));
-    else slots.push(i < tenantSize ? slotAt(datasetOffset + i) : (tenantStart + i) % slotCount);
+    else if (i < tenantSize) slots.push(slotAt(datasetOffset + i));
+    else slots.push(i < usedCount ? (tenantStart + i) % usedCount : i);
   }
   return { shard: slots[0]! + 1, slots };
 }

@@ -34,7 +34,7 @@ export const distributorSettings = defineSettings(
       flag: "adaptive-placement.placement-rules-update-interval",
       default: "15s",
       min: "100ms",
-      doc: "How often the metastore's leader adapts placement to the load, and how often distributors ask it for the rules. Set the same value for both.",
+      doc: "How often the metastore's leader adapts the number of each dataset's shards to its load. Distributors ask for the rules this often, and at least once a second.",
     }),
     arrivalsMemoryBytes: setting.sizeBytes({
       flag: "distributor.arrivals-memory",

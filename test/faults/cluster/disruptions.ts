@@ -3,6 +3,7 @@ import { systemClock } from "@hearth/runtime";
 import { type Component, COMPONENTS } from "../durability/components.ts";
 import { waitUntil } from "../../support/wait-until.ts";
 import { type Cluster, metricOf } from "./cluster.ts";
+import { flood } from "./flood.ts";
 
 export interface Disruption {
   readonly name: string;
@@ -24,6 +25,8 @@ const FREEZE_MS = 11_000;
  * role as `minReadySeconds` in Kubernetes.
  */
 const MIN_READY_MS = 1_500;
+/** This needs four shards. */
+const PEAK = { durationMs: 30_000, agentCount: 300, perSecond: 130 };
 
 export const disruptions: readonly Disruption[] = [
   ...COMPONENTS.map((component) => ({
@@ -85,7 +88,11 @@ async function freeze(cluster: Cluster, component: Component): Promise<void> {
 async function scale(cluster: Cluster, component: Component, count: number): Promise<void> {
   const before = cluster.members(component).length;
   await cluster.scale(component, count);
-  if (count > before) await busiest(cluster, component, before);
+  if (count <= before) return;
+  // The steady load fits in one shard, so only a peak gives the new writers work.
+  const urls = cluster.members("distributor").map(({ url }) => url);
+  if (component === "segment-writer") await flood({ urls, ...PEAK });
+  await busiest(cluster, component, before);
 }
 
 /**

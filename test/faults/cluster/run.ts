@@ -66,8 +66,7 @@ async function run(dir: string): Promise<string[]> {
 }
 
 async function disruptUnderLoad(cluster: Cluster, url: string): Promise<string[]> {
-  // Each agent pushes under its own service name. Twelve services make it likely that every segment
-  // writer receives some traffic.
+  // Each agent pushes under its own service name, so the load can spread over several shards.
   await using load = SteadyLoad.start({ url, agentCount: 12, pauseMs: 500 });
   await load.during("start", async () => {});
   const failures: string[] = [];

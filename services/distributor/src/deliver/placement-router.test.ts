@@ -2,10 +2,12 @@ import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 import { limitsSettings, type TenantLimits } from "@hearth/limits";
 import { fixedLimits } from "@hearth/limits/testing";
+import { ShardDemand } from "@hearth/placement";
 import { encodeProfileColumns } from "@hearth/profile";
-import { buildProfileColumns } from "@hearth/testing";
+import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import { buildProfileColumns, ManualClock } from "@hearth/testing";
 
-import { PlacementRouter } from "./placement-router.ts";
+import { followRulesUntil, PlacementRouter, type RulePollingDeps } from "./placement-router.ts";
 import type { KnownWriter, SegmentWriterClient } from "./writer-client.ts";
 
 const client = (): SegmentWriterClient => ({ push: () => Promise.reject(new Error("not called")) });
@@ -56,6 +58,13 @@ describe("PlacementRouter", () => {
     expect(shardsWith({ placementDefaultDatasetShards: 8, placementTenantShards: 2 })).toBe(2);
   });
 
+  it("gives a service its configured shards even if the cluster's load needs only one", () => {
+    const writers = cluster(8);
+    const router = routerOver(() => writers, { placementMinDatasetShards: 3 });
+    router.setShardCount(1);
+    expect(new Set(batches.map((batch) => router.route(TENANT, batch).shard))).toEqual(new Set([1, 2, 3]));
+  });
+
   it("keeps the shard if its writer is down, and tries that writer last", () => {
     let down = "";
     const writers = cluster(3).map((writer) => ({ ...writer, isAvailable: () => writer.id !== down }));
@@ -96,5 +105,53 @@ describe("PlacementRouter", () => {
     expect(router.route(TENANT, batches[0]!).writers).toHaveLength(2);
     writers = cluster(3);
     expect(router.route(TENANT, batches[0]!).writers).toHaveLength(3);
+  });
+});
+
+describe("distributors that follow the metastore", () => {
+  /** Runs two distributors for a minute, and returns how each then places 100 services. */
+  async function placeAfter(perSecond: number, { isLeaderUp = true, savesUploads = true } = {}) {
+    const clock = new ManualClock();
+    const leader = new ShardDemand();
+    const poll: RulePollingDeps["poll"] = async (current) => {
+      if (!isLeaderUp) throw new Error("down");
+      return { rules: [], shardCount: leader.report(current, clock.monotonicMs()) };
+    };
+    const writers = cluster(6);
+    const routers = [routerOver(() => writers), routerOver(() => writers)];
+    const stop = new AbortController();
+    const loops = routers.map((router) => {
+      const deps = { router, poll, savesUploads, clock, registry: new MetricRegistry(), logger: noopLogger };
+      return followRulesUntil(deps, 15_000, stop.signal).catch(() => {});
+    });
+    const route = (router: PlacementRouter, i: number) =>
+      router.route(`tenant-${i % 7}`, { ...batches[0]!, serviceName: `service-${i}` });
+    for (let second = 0; second < 60; second++) {
+      for (let i = 0; i < perSecond; i++) route(routers[0]!, i);
+      await clock.advance(1000);
+    }
+    stop.abort();
+    await Promise.all(loops);
+    return routers.map((router) => Array.from({ length: 100 }, (_, i) => route(router, i)));
+  }
+
+  it.each([
+    { name: "put a light load of many tenants into one shard", perSecond: 5, want: 1 },
+    { name: "spread a heavy load over all writers", perSecond: 300, want: 6 },
+    { name: "use all writers if uploads are free", perSecond: 5, savesUploads: false, want: 6 },
+  ])("$name, agree on it, and can fail over to any writer", async ({ perSecond, want, ...options }) => {
+    const [busy = [], idle] = await placeAfter(perSecond, options);
+    expect(new Set(busy.map(({ shard }) => shard)).size).toBe(want);
+    expect(new Set(busy.map(({ writers }) => writers[0])).size).toBe(want);
+    expect(new Set(busy.map(({ writers }) => new Set(writers).size))).toEqual(new Set([6]));
+    expect(idle).toEqual(busy);
+  });
+
+  it.each([
+    { perSecond: 5, want: 1 },
+    { perSecond: 300, want: 6 },
+  ])("use $want shards for $perSecond profiles a second while it is down", async ({ perSecond, want }) => {
+    const [busy = []] = await placeAfter(perSecond, { isLeaderUp: false });
+    expect(new Set(busy.map(({ shard }) => shard)).size).toBe(want);
   });
 });

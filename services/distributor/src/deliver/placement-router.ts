@@ -1,7 +1,9 @@
 import type { LimitsSource, TenantLimits } from "@hearth/limits";
 import {
   hashKey,
+  loadOf,
   place,
+  ShardDemand,
   slotTable,
   type AdaptationLimits,
   type PlacementPolicy,
@@ -26,12 +28,14 @@ export class PlacementRouter implements Router {
   readonly #knownWriters: () => readonly KnownWriter[];
   readonly #limits: LimitsSource;
   #rules: ReadonlyMap<string, PlacementRule> = new Map();
+  #shardCount = Infinity;
+  #load = 0;
   #writers: readonly KnownWriter[] = [];
   #slots: SlotTable = slotTable([]);
   #byId: ReadonlyMap<string, KnownWriter> = new Map();
 
   /**
-   * Creates a router that initially has no placement rules.
+   * Creates a router that initially has no placement rules, and uses a shard for each writer.
    *
    * @param knownWriters - returns the current segment writers. It should return the same array
    *   instance until the set of writers changes.
@@ -46,11 +50,24 @@ export class PlacementRouter implements Router {
     this.#rules = new Map(rules.map((rule) => [`${rule.tenant}/${rule.service}`, rule]));
   }
 
+  /** Limits the number of shards, so that a light load shares few segments. */
+  setShardCount(shardCount: number): void {
+    this.#shardCount = shardCount;
+  }
+
+  /** Returns the load that was routed since the last call. */
+  takeLoad(): number {
+    const load = this.#load;
+    this.#load = 0;
+    return load;
+  }
+
   route(tenant: string, { serviceName, fingerprint, hasGauges, columns }: Batch): ShardWriters {
     this.#updateSlots(this.#knownWriters());
     if (this.#slots.slotCount === 0) {
       throw unavailable("no segment writer is known");
     }
+    this.#load += loadOf(columns.length);
     const usual = policyOf(this.#limits.limitsFor(tenant), this.#rules.get(`${tenant}/${serviceName}`));
     // A snapshot holds until the next one, which compaction looks for only in the same shard.
     const policy: PlacementPolicy = hasGauges ? { ...usual, balancing: "fingerprint" } : usual;
@@ -58,7 +75,12 @@ export class PlacementRouter implements Router {
     const { shard, slots } = place(
       { tenant: hashKey(tenant), dataset: hashKey(serviceName), fingerprint },
       policy,
-      { slotCount: this.#slots.slotCount, randomUnit, maxSlots: MAX_CANDIDATES },
+      {
+        slotCount: this.#slots.slotCount,
+        shardCount: this.#shardCount,
+        randomUnit,
+        maxSlots: MAX_CANDIDATES,
+      },
     );
     const available: KnownWriter[] = [];
     const others: KnownWriter[] = [];
@@ -121,10 +143,23 @@ function profileIdFraction(columns: Uint8Array): number {
   return (high * 256 + low) / 65_536;
 }
 
+interface Rules {
+  readonly rules: PlacementRule[];
+  readonly shardCount: number;
+}
+
+/**
+ * Distributors poll at least this often. A sudden load then spreads within seconds, and they only
+ * disagree for a moment about the shard of a retried push.
+ */
+const MAX_POLL_INTERVAL_MS = 1000;
+
 export interface RulePollingDeps {
-  readonly router: Pick<PlacementRouter, "setRules">;
+  readonly router: Pick<PlacementRouter, "setRules" | "setShardCount" | "takeLoad">;
   /** Sends the current placement rules to the metastore's leader, and returns the updated rules. */
-  readonly poll: (rules: PlacementRule[], signal: AbortSignal) => Promise<PlacementRule[]>;
+  readonly poll: (current: Rules & { readonly load: number }, signal: AbortSignal) => Promise<Rules>;
+  /** Whether the bucket bills requests. If not, more shards cost nothing, and pushes wait less. */
+  readonly savesUploads: boolean;
   readonly clock: Clock;
   readonly registry: MetricRegistry;
   readonly logger: Logger;
@@ -133,7 +168,7 @@ export interface RulePollingDeps {
 /**
  * Polls the metastore for placement rules, which spread busy services over several shards, and
  * passes them to the router, until `stop` is aborted. While the metastore is down, the router keeps
- * using the most recent rules.
+ * using the most recent rules, and adds shards if its own load needs them.
  */
 export async function followRulesUntil(
   deps: RulePollingDeps,
@@ -143,13 +178,24 @@ export async function followRulesUntil(
   const { ruleCount } = deps.registry.define({
     ruleCount: gauge("adaptive_placement_rules", "Number of datasets whose load needs more than one shard."),
   });
-  let rules: PlacementRule[] = [];
+  const { router, clock } = deps;
+  const ownDemand = new ShardDemand();
+  let current: Rules = { rules: [], shardCount: 1 };
   let hasFailed = false;
+  function follow(next: Rules): void {
+    current = next;
+    router.setRules(next.rules);
+    if (deps.savesUploads) router.setShardCount(next.shardCount);
+    ruleCount.set(next.rules.length);
+  }
+  follow(current);
   for (;;) {
+    const load = router.takeLoad();
+    const ownCount = ownDemand.report({ shardCount: 1, load }, clock.monotonicMs());
+    if (hasFailed && ownCount > current.shardCount) follow({ ...current, shardCount: ownCount });
     try {
-      rules = await deps.poll(rules, stop);
-      deps.router.setRules(rules);
-      ruleCount.set(rules.length);
+      const { rules, shardCount } = await deps.poll({ ...current, load }, stop);
+      follow({ rules, shardCount });
       hasFailed = false;
     } catch (error) {
       stop.throwIfAborted();
@@ -159,6 +205,6 @@ export async function followRulesUntil(
         });
       hasFailed = true;
     }
-    await deps.clock.sleep(intervalMs, stop);
+    await clock.sleep(Math.min(intervalMs, MAX_POLL_INTERVAL_MS), stop);
   }
 }

@@ -12,8 +12,8 @@ import { notLeader } from "@hearth/raft-node";
 const BYTES_PER_SAMPLE = 2;
 
 /**
- * Implements `PlacementService`. Distributors call it to learn which datasets need to be spread
- * over several shards.
+ * Implements `PlacementService`. Distributors call it to learn how many shards to use, and which
+ * datasets need to be spread over several.
  */
 export function placementService(deps: {
   placement: AdaptivePlacement;
@@ -24,7 +24,11 @@ export function placementService(deps: {
   return implement(PlacementService, {
     pollRules(request) {
       if (!deps.isLeader()) throw notLeader(deps.leader());
-      return { rules: deps.placement.poll(request, deps.clock.monotonicMs()) };
+      const nowMs = deps.clock.monotonicMs();
+      return {
+        rules: deps.placement.poll(request, nowMs),
+        shardCount: deps.placement.demand.report(request, nowMs),
+      };
     },
   });
 }

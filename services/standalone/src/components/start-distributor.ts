@@ -1,8 +1,13 @@
 import { createClient } from "@connectrpc/connect";
 import { DebugInfoReceiver } from "@hearth/debug-files";
-import { DistributorService, followRulesUntil, PlacementRouter, type KnownWriter } from "@hearth/distributor";
+import {
+  DistributorService,
+  followRulesUntil,
+  PlacementRouter,
+  type KnownWriter,
+  type RulePollingDeps,
+} from "@hearth/distributor";
 import type { LimitsSource } from "@hearth/limits";
-import type { PlacementRule } from "@hearth/placement";
 import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 import {
@@ -18,6 +23,8 @@ import type { ProcessContext } from "../process-context.ts";
 import type { Component } from "./component.ts";
 import { startIngestThread } from "./start-ingest-thread.ts";
 
+/** While the metastore hangs, a distributor must still get to adapt to its own load. */
+const POLL_TIMEOUT_MS = 3_000;
 const SEGMENT_WRITER = {
   name: "segment writer",
   service: SegmentWriterService,
@@ -75,16 +82,19 @@ async function followRules(
   router: PlacementRouter,
   writers: ServicePool,
 ): Promise<void> {
-  const { addresses, distributor } = context.settings;
+  const { addresses, distributor, storage } = context.settings;
   const leader = createClient(PlacementService, await context.transportTo("metastore", addresses.metastore));
-  const poll = async (rules: PlacementRule[], signal: AbortSignal): Promise<PlacementRule[]> =>
-    (await leader.pollRules({ rules, writerCount: writers.members.length }, { signal })).rules;
+  const poll: RulePollingDeps["poll"] = (current, signal) =>
+    leader.pollRules(
+      { ...current, writerCount: writers.members.length },
+      { signal, timeoutMs: POLL_TIMEOUT_MS },
+    );
   const logger = context.logger.child("distributor");
   // Closing a connection waits for its in-flight calls, so polling must stop first. We use a
   // separate task group because `context.tasks` is only stopped after the connections have closed.
   const tasks = new TaskGroup((name, error) => logger.error("task failed", { name, error }));
   context.resources.defer(() => tasks.stop());
-  const deps = { ...context.shared, router, poll, logger };
+  const deps = { ...context.shared, router, poll, logger, savesUploads: storage.backend !== "filesystem" };
   tasks.spawn("placement rules", (stop) => followRulesUntil(deps, distributor.placementIntervalMs, stop));
 }
 

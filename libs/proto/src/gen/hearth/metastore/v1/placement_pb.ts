@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/placement.proto.
  */
 export const file_hearth_metastore_v1_placement: GenFile = /*@__PURE__*/
-  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL3BsYWNlbWVudC5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSJbChBQb2xsUnVsZXNSZXF1ZXN0EjEKBXJ1bGVzGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5QbGFjZW1lbnRSdWxlEhQKDHdyaXRlcl9jb3VudBgCIAEoDSJGChFQb2xsUnVsZXNSZXNwb25zZRIxCgVydWxlcxgBIAMoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuUGxhY2VtZW50UnVsZSJYCg1QbGFjZW1lbnRSdWxlEg4KBnRlbmFudBgBIAEoCRIPCgdzZXJ2aWNlGAIgASgJEhMKC3NoYXJkX2NvdW50GAMgASgNEhEKCWlzX3NrZXdlZBgEIAEoCDJwChBQbGFjZW1lbnRTZXJ2aWNlElwKCVBvbGxSdWxlcxIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbFJ1bGVzUmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbFJ1bGVzUmVzcG9uc2UiAGIGcHJvdG8z");
+  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL3BsYWNlbWVudC5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSJ+ChBQb2xsUnVsZXNSZXF1ZXN0EjEKBXJ1bGVzGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5QbGFjZW1lbnRSdWxlEhQKDHdyaXRlcl9jb3VudBgCIAEoDRITCgtzaGFyZF9jb3VudBgDIAEoDRIMCgRsb2FkGAQgASgBIlsKEVBvbGxSdWxlc1Jlc3BvbnNlEjEKBXJ1bGVzGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5QbGFjZW1lbnRSdWxlEhMKC3NoYXJkX2NvdW50GAIgASgNIlgKDVBsYWNlbWVudFJ1bGUSDgoGdGVuYW50GAEgASgJEg8KB3NlcnZpY2UYAiABKAkSEwoLc2hhcmRfY291bnQYAyABKA0SEQoJaXNfc2tld2VkGAQgASgIMnAKEFBsYWNlbWVudFNlcnZpY2USXAoJUG9sbFJ1bGVzEiUuaGVhcnRoLm1ldGFzdG9yZS52MS5Qb2xsUnVsZXNSZXF1ZXN0GiYuaGVhcnRoLm1ldGFzdG9yZS52MS5Qb2xsUnVsZXNSZXNwb25zZSIAYgZwcm90bzM");
 
 /**
  * @generated from message hearth.metastore.v1.PollRulesRequest
@@ -30,6 +30,21 @@ export type PollRulesRequest = Message<"hearth.metastore.v1.PollRulesRequest"> &
    * @generated from field: uint32 writer_count = 2;
    */
   writerCount: number;
+
+  /**
+   * The number of shards that the caller is currently using.
+   *
+   * @generated from field: uint32 shard_count = 3;
+   */
+  shardCount: number;
+
+  /**
+   * The number of profiles that the caller has placed since its last call. Large ones count as
+   * several.
+   *
+   * @generated from field: double load = 4;
+   */
+  load: number;
 };
 
 /**
@@ -47,6 +62,14 @@ export type PollRulesResponse = Message<"hearth.metastore.v1.PollRulesResponse">
    * @generated from field: repeated hearth.metastore.v1.PlacementRule rules = 1;
    */
   rules: PlacementRule[];
+
+  /**
+   * The number of shards that the load of all distributors needs. It may exceed that of the
+   * writers.
+   *
+   * @generated from field: uint32 shard_count = 2;
+   */
+  shardCount: number;
 };
 
 /**
@@ -96,8 +119,8 @@ export const PlacementRuleSchema: GenMessage<PlacementRule> = /*@__PURE__*/
  */
 export const PlacementService: GenService<{
   /**
-   * Returns the placement rules for the datasets that need more than one shard. Only the leader
-   * serves this call.
+   * Returns how many shards the cluster uses, and the placement rules for the datasets that need
+   * more than one. Only the leader serves this call.
    *
    * @generated from rpc hearth.metastore.v1.PlacementService.PollRules
    */

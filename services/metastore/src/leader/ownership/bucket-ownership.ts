@@ -71,6 +71,11 @@ const CLAIM_LIMIT = { ms: 2_000, what: "asking the leader for the owner of the b
  * another metastore has taken over the bucket.
  */
 const CHECK_INTERVAL_MS = 3_000;
+/**
+ * A follower that serves no calls reads the record less often, since each read is billed. It
+ * returns to {@link CHECK_INTERVAL_MS} as soon as it leads or is called.
+ */
+const IDLE_CHECK_INTERVAL_MS = 60_000;
 const RETRY_MS = 500;
 /**
  * How often to re-check ownership while the bucket belongs to another metastore. This is longer
@@ -105,6 +110,8 @@ export class BucketOwnership {
   #verdict: Verdict = { type: "unknown", reason: "the owner record has not been read yet" };
   /** The Raft group's claim when the last successful check began. A takeover replaces it. */
   #checkedClaim: BucketOwnerClaim | undefined;
+  /** Whether a call has relied on the verdict since the last periodic check. */
+  #wasCalled = false;
 
   constructor(deps: BucketOwnershipDeps, settings: { readonly takeoverWaitMs: number }) {
     this.#deps = deps;
@@ -157,6 +164,7 @@ export class BucketOwnership {
    * @throws {UnavailableError} if the bucket owner is not known yet.
    */
   expect(signal: AbortSignal): Promise<void> | undefined {
+    this.#wasCalled = true;
     return this.#verdict.type === "owner" ? undefined : this.#expectSlowly(signal);
   }
 
@@ -198,10 +206,13 @@ export class BucketOwnership {
   }
 
   async watchUntil(stop: AbortSignal): Promise<void> {
-    for (;;) {
-      const { type } = this.#verdict;
-      await this.#deps.clock.sleep(PAUSES_MS[type], stop);
-      await this.#check(stop);
+    const { clock, isLeader } = this.#deps;
+    for (let checkedMs = clock.monotonicMs(); ;) {
+      await clock.sleep(PAUSES_MS[this.#verdict.type], stop);
+      const mayWait = this.#verdict.type === "owner" && !isLeader() && !this.#wasCalled;
+      if (mayWait && clock.monotonicMs() - checkedMs < IDLE_CHECK_INTERVAL_MS) continue;
+      this.#wasCalled = false;
+      if (await this.#check(stop)) checkedMs = clock.monotonicMs();
     }
   }
 

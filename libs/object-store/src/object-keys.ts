@@ -17,6 +17,7 @@
  *     debug-info/{tenant}/{build ID}/…             uploaded debug files; see @hearth/tenant-store
  *     tenants/{tenant}/…                           settings and more; see @hearth/tenant-store
  *     rules/changed                                tells rulers that recording rules have changed
+ *     symbolizer/changed                           tells indexers that debug files have arrived
  *     checks/{ulid}                                temporary objects written by access checks
  */
 import { hash } from "node:crypto";
@@ -44,6 +45,7 @@ export const METASTORE_LIVENESS_PROBE_KEY = "metastore/roll-call";
 export const METASTORE_DELETIONS_PREFIX = "metastore/deletions/";
 export const METASTORE_RETENTION_KEY = "metastore/retention.json";
 export const RULES_CHANGED_KEY = "rules/changed";
+export const DEBUG_INFO_CHANGED_KEY = "symbolizer/changed";
 
 /** The components that make up the object key of a block. */
 export interface BlockLocation {

@@ -14,7 +14,13 @@ const ROOT = join(import.meta.dirname, "..", "..", "..");
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
 /** Keys that say nothing about any tenant. */
-const SHARED_KEYS = ["metastore/owner.json", "metastore/roll-call", "rules/changed", "checks/"];
+const SHARED_KEYS = [
+  "metastore/owner.json",
+  "metastore/roll-call",
+  "rules/changed",
+  "symbolizer/changed",
+  "checks/",
+];
 
 /** The APIs that serve each kind of data, and the files that keep it in memory. */
 const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {

@@ -2,6 +2,7 @@ import { checkElf } from "@hearth/elf";
 import { FailedPreconditionError, NotFoundError } from "@hearth/errors";
 import {
   debugInfoPrefix,
+  DEBUG_INFO_CHANGED_KEY,
   indexRequestKey,
   parseDebugInfoKey,
   type BuildLocation,
@@ -18,6 +19,7 @@ import {
   USED,
   type UploadRecord,
 } from "./build-folder.ts";
+import { announceChange, MAX_CHANGE_MS } from "../documents/change-watch.ts";
 import { checkDeletionIsPast } from "../future-deletion.ts";
 import { readIndexState, type IndexState } from "./index-state.ts";
 import { UploadQuotaCounter, type QuotaScope } from "./quota.ts";
@@ -61,6 +63,7 @@ export class DebugInfoStore {
   readonly #receiving = new Set<UploadQuotaCounter>();
   /** Called when a file needs indexing, so that an indexer in this process need not poll. */
   onUploaded: () => void = () => {};
+  #announcedMs = -Infinity;
 
   constructor(deps: DebugInfoStoreDeps) {
     this.#deps = deps;
@@ -237,6 +240,12 @@ export class DebugInfoStore {
 
   async #requestIndex(build: BuildLocation, signal: AbortSignal): Promise<void> {
     const bucket = await this.#deps.openObjectStore();
+    // Stores limit how often one object may be written, so uploads share an announcement.
+    const nowMs = this.#deps.clock.monotonicMs();
+    if (nowMs - this.#announcedMs > MAX_CHANGE_MS) {
+      await announceChange(this.#deps, DEBUG_INFO_CHANGED_KEY, signal);
+      this.#announcedMs = nowMs;
+    }
     await bucket.put(indexRequestKey(build, this.#ulids.next()), new Uint8Array(0), {}, signal);
     this.onUploaded();
   }

@@ -17,3 +17,4 @@ export {
   type IndexOutcome,
   type IndexRequest,
 } from "./index-work.ts";
+export { ChangeWatch } from "../documents/change-watch.ts";

@@ -1,5 +1,4 @@
 import {
-  ObjectNotFoundError,
   parseTenantObjectKey,
   RULES_CHANGED_KEY,
   TENANTS_PREFIX,
@@ -7,6 +6,7 @@ import {
 } from "@hearth/object-store";
 import { deadline } from "@hearth/runtime";
 
+import { announceChange, ChangeWatch, MAX_CHANGE_MS } from "../documents/change-watch.ts";
 import { type TenantStoreDeps, VersionedDocument } from "../documents/versioned-document.ts";
 import { storedRule, type RecordingRule } from "./recording-rule.ts";
 import { parseStaticRule, type StaticRule } from "./static-rules.ts";
@@ -50,42 +50,21 @@ export class TenantRules {
     signal: AbortSignal,
   ): Promise<readonly RecordingRule[]> {
     using limit = deadline(MAX_CHANGE_MS, this.#deps.clock, signal);
-    await announceChange(this.#deps, limit.signal);
+    await announceChange(this.#deps, RULES_CHANGED_KEY, limit.signal);
     return await this.#stored.update(tenant, change, limit.signal);
   }
-}
-
-/*
- * Lets rulers, which evaluate recording rules, find the tenants that have stored rules without
- * asking the bucket about each tenant. Every change of a rule first overwrites one shared object
- * with random bytes. A ruler polls only that object, and lists the tenants' objects when it starts
- * and after the bytes have changed.
- *
- * The announcement comes before the change, so that a crash between the two cannot hide a rule. A
- * ruler therefore keeps listing until the change has certainly been stored or abandoned.
- */
-
-/** The time limit for announcing and storing a change. */
-const MAX_CHANGE_MS = 60_000;
-/** This leaves a margin for a write that reaches the bucket after its caller has timed out. */
-const SETTLE_MS = 2 * MAX_CHANGE_MS;
-
-export async function announceChange(deps: TenantStoreDeps, signal: AbortSignal): Promise<void> {
-  const bucket = await deps.openObjectStore();
-  await bucket.put(RULES_CHANGED_KEY, deps.random.fill(new Uint8Array(16)), {}, signal);
 }
 
 /** Finds the tenants whose stored rules have changed, usually with one request to the bucket. */
 export class RuleWatch {
   readonly #deps: Pick<TenantStoreDeps, "openObjectStore" | "clock">;
-  #announcement: string | undefined;
-  /** A listing that starts after this monotonic time is the last one that is needed. */
-  #settledMs: number | undefined;
+  readonly #watch: ChangeWatch;
   /** Identifies the version of each tenant's rules in the last listing. */
   #versions = new Map<string, string>();
 
   constructor(deps: Pick<TenantStoreDeps, "openObjectStore" | "clock">) {
     this.#deps = deps;
+    this.#watch = new ChangeWatch(RULES_CHANGED_KEY, deps.clock);
   }
 
   /**
@@ -94,24 +73,11 @@ export class RuleWatch {
    */
   async changedTenants(signal: AbortSignal): Promise<string[]> {
     const bucket = await this.#deps.openObjectStore();
-    const announcement = await readAnnouncement(bucket, signal);
-    const nowMs = this.#deps.clock.monotonicMs();
-    if (announcement !== this.#announcement) this.#settledMs = nowMs + SETTLE_MS;
-    this.#announcement = announcement;
-    if (this.#settledMs === undefined) return [];
-    const [before, after] = [this.#versions, await listVersions(bucket, signal)];
+    const after = await this.#watch.listIfChanged(bucket, () => listVersions(bucket, signal), signal);
+    if (!after) return [];
+    const before = this.#versions;
     this.#versions = after;
-    if (nowMs >= this.#settledMs) this.#settledMs = undefined;
     return [...after.keys()].filter((tenant) => after.get(tenant) !== before.get(tenant));
-  }
-}
-
-async function readAnnouncement(bucket: ObjectStore, signal: AbortSignal): Promise<string> {
-  try {
-    return Buffer.from(await bucket.get(RULES_CHANGED_KEY, signal)).toString("hex");
-  } catch (error) {
-    if (error instanceof ObjectNotFoundError) return "";
-    throw error;
   }
 }
 

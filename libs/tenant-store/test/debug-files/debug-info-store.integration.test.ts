@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { Code, UnavailableError } from "@hearth/errors";
-import { type ObjectStore } from "@hearth/object-store";
+import { DEBUG_INFO_CHANGED_KEY, type ObjectStore } from "@hearth/object-store";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
 import { buildElf, ManualClock } from "@hearth/testing";
@@ -41,7 +41,7 @@ function setUp() {
     new DebugInfoStore({ clock, random, tenantDeletions, openObjectStore: async () => through });
   const keys = async () =>
     (await Array.fromAsync(bucket.list("", {}, signal))).flatMap((entry) =>
-      "key" in entry ? entry.key : [],
+      "key" in entry && entry.key !== DEBUG_INFO_CHANGED_KEY ? entry.key : [],
     );
   const content = async () => {
     const parts = (await keys()).filter((key) => /\.\d+$/u.test(key));

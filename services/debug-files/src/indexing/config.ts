@@ -16,6 +16,6 @@ export const indexerSettings = defineSettings("Symbolization", {
   pollIntervalMs: setting.durationMs({
     flag: "symbolizer.poll-interval",
     default: "5s",
-    doc: "How often a compaction worker looks in the bucket for debug files that other processes have received.",
+    doc: "How often a compaction worker asks the bucket whether other processes have received debug files. That takes one GET request.",
   }),
 });

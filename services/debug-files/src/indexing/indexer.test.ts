@@ -79,6 +79,27 @@ describe("DebugInfoIndexer", () => {
     expect(await listIndexRequests(bucket, signal)).toEqual([]);
   });
 
+  it("lists nothing while no file arrives, and still finds the next ones at once", async () => {
+    const { bucket, store, upload, start, wait } = setUp();
+    await using _ = start();
+    const list = bucket.list.bind(bucket);
+    let listCount = 0;
+    bucket.list = (...args) => (listCount++, list(...args));
+    for (const buildId of ["aa", "bb"]) {
+      await wait(150);
+      listCount = 0;
+      await wait(600);
+      expect(listCount).toBe(0);
+      // The second upload relies on the announcement of the first.
+      for (const build of [buildId, `${buildId}cc`].map((id) => ({ ...shop, buildId: id }))) {
+        await upload(build);
+        await wait(5);
+        expect(await store.state(build, signal)).toMatchObject({ state: "full" });
+        await wait(50);
+      }
+    }
+  });
+
   it("replaces an index that was given up, and ignores a late report about it", async () => {
     const { store, tasks, upload, start, wait, names, state } = setUp();
     await using _ = start();

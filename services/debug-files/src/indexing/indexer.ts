@@ -1,5 +1,5 @@
 import { failureClassOf, StalledError } from "@hearth/errors";
-import type { BuildLocation, ObjectStore } from "@hearth/object-store";
+import { DEBUG_INFO_CHANGED_KEY, type BuildLocation, type ObjectStore } from "@hearth/object-store";
 import {
   backoffMs,
   childController,
@@ -13,6 +13,7 @@ import {
 } from "@hearth/runtime";
 import { counter, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import {
+  ChangeWatch,
   findUnindexed,
   IndexClaim,
   listIndexRequests,
@@ -86,6 +87,9 @@ export class DebugInfoIndexer implements AsyncDisposable {
   /** How many milliseconds more each tenant has been charged than the tenant served last. */
   readonly #virtualTimes = new VirtualTimes();
   readonly #tenantsToScan = new Set<string>();
+  readonly #watch: ChangeWatch;
+  /** Whether the last listing found no request, so that the next can wait for an announcement. */
+  #isIdle = false;
   #scannedMs = -Infinity;
   #isWoken = false;
 
@@ -94,6 +98,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     this.#deps = deps;
     this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
     this.#sleeper = new Sleeper(deps.clock);
+    this.#watch = new ChangeWatch(DEBUG_INFO_CHANGED_KEY, deps.clock);
     this.#ulids = new UlidFactory(deps);
     this.#metrics = indexerMetrics(deps.registry);
   }
@@ -171,7 +176,11 @@ export class DebugInfoIndexer implements AsyncDisposable {
   async #requests(signal: AbortSignal): Promise<IndexRequest[]> {
     const { clock, objectStore } = this.#deps;
     const due = [...this.#found.values()].filter(({ notBeforeMs = 0 }) => notBeforeMs <= clock.nowMs());
-    return [...(await listIndexRequests(objectStore, signal)), ...due];
+    const list = (): Promise<IndexRequest[]> => listIndexRequests(objectStore, signal);
+    const mayWait = this.#isIdle && !this.#deps.isAlone;
+    const listed = (await (mayWait ? this.#watch.listIfChanged(objectStore, list, signal) : list())) ?? [];
+    this.#isIdle = listed.length === 0;
+    return [...listed, ...due];
   }
 
   /** Groups the requests that are not pausing after a failure. */
@@ -205,6 +214,7 @@ export class DebugInfoIndexer implements AsyncDisposable {
     if (clock.monotonicMs() - this.#scannedMs >= SCAN_INTERVAL_MS) {
       for (const tenant of await tenantsWithDebugInfo(objectStore, stop)) this.#tenantsToScan.add(tenant);
       this.#scannedMs = clock.monotonicMs();
+      this.#isIdle = false;
     }
     const failures: unknown[] = [];
     for (const tenant of this.#tenantsToScan) {

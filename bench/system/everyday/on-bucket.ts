@@ -33,10 +33,8 @@ const FOR_HISTORY: Tuning = {
 const COUNTING_LATENCY_MS = 300;
 /** The leader looks for due rollups every 10 seconds. */
 const QUIET_MS = 12_000;
-/** After this long under load, segments are being merged and removed as they are all day. */
+/** After this long, merges and removals have adjusted to a change of the load. */
 const RAMP_MS = 30_000;
-/** After this long without pushes, the last segments have been merged and removed. */
-const DRAIN_MS = 100_000;
 
 interface Bench {
   readonly bucket: SlowBucket;
@@ -65,6 +63,11 @@ export async function measureOnBucket(options: Options, own: SlowBucketOptions):
   });
   const bench = { bucket, installation, server, load };
   if (has("queries")) await sendHistory(bench);
+  // After the load, we would have to wait ten minutes for its last checks for regressions.
+  if (has("rest")) {
+    await systemClock.sleep(RAMP_MS);
+    await printBill("at rest", bench);
+  }
   if (has("load") || has("queries")) {
     const ingest = new Ingest([server], load);
     ingest.start();
@@ -72,10 +75,6 @@ export async function measureOnBucket(options: Options, own: SlowBucketOptions):
     if (has("load")) await measureLoad(bench);
     if (has("queries")) await measureQueries(bench, ingest, own.ask);
     await ingest.stop();
-  }
-  if (has("rest")) {
-    await systemClock.sleep(own.parts.length > 1 ? DRAIN_MS : RAMP_MS);
-    await printBill("at rest", bench);
   }
   return server.faultCount > 0 ? 1 : 0;
 }

@@ -12,7 +12,7 @@ export interface Target {
   readonly pid: number;
 }
 
-const BUCKET_PARTS = ["load", "queries", "rest"];
+const BUCKET_PARTS = ["rest", "load", "queries"];
 
 export interface SlowBucketOptions {
   /** With 0, a single process runs instead of a cluster. */

@@ -40,11 +40,11 @@
  * This runs nine processes on a bucket with the latency and the errors of S3. They get a thin day
  * of history, and then five profiles a second from 20 services. It measures three parts:
  *
+ *   rest      the monthly bill without pushes and queries, over --alone seconds
  *   load      the monthly bill for requests, and the acknowledgements, over --alone seconds
  *   queries   the round trips in a row, requests and bytes of each question, with empty caches
- *   rest      the monthly bill without pushes and queries, over --alone seconds
  *
- *   --parts load,queries,rest
+ *   --parts rest,load,queries
  *   --ask PATTERN        Asks only the questions whose titles match.
  *   --writers 2          The number of segment writers. With 0, a single process runs.
  *   --checkout DIR       Runs the server of another installed checkout.

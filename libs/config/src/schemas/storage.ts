@@ -50,7 +50,7 @@ const fields = {
   hedgeReadsAfterMs: setting.durationMs({
     flag: "storage.hedge-reads-after",
     default: "500ms",
-    doc: "Time after which a slow read is sent a second time; 0s for never. It grows by 50 ms per MiB.",
+    doc: "Time after which a slow read is sent a second time, until 32 reads have been measured. From then on, the 95th percentile of recent reads takes its place. Either grows by 50 ms per MiB. 0s: never send a read twice.",
   }),
   ...s3Fields,
   ...gcsFields,

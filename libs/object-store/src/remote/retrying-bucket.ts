@@ -33,6 +33,7 @@ import {
   RequestError,
   StorageError,
 } from "./bucket-client.ts";
+import { HedgeDelay } from "./hedge-delay.ts";
 
 export type RemoteSettings = Pick<
   StorageSettings,
@@ -63,11 +64,12 @@ const HEDGE_MS_PER_MIB = 50;
 const WHOLE_OBJECT_BYTES = 256 * MIB;
 
 /**
- * Rate limits for retries and hedged reads (duplicates of a slow read). They keep us from piling
+ * The rate limit for retries and hedged reads (duplicates of a slow read) together. It keeps us from piling
  * extra requests onto a storage service that is already struggling.
  */
 const RETRY_BUDGET = { ratePerSecond: 20, burst: 100 };
-const HEDGE_BUDGET = { ratePerSecond: 5, burst: 20 };
+/** Hedging only saves time, so it leaves this much of the budget to the retries of failures. */
+const KEPT_FOR_RETRIES = RETRY_BUDGET.burst / 2;
 
 /**
  * Wraps a `BucketClient` to add the storage prefix, timeouts, retries and hedged reads, and
@@ -80,20 +82,21 @@ export class RetryingBucket {
   readonly #deps: RemoteDeps;
   readonly #prefix: string;
   readonly #retries: RetryPolicy;
-  readonly #hedges: TokenBucket;
+  readonly #budget: TokenBucket;
+  readonly #hedgeDelay: HedgeDelay;
 
   constructor(client: BucketClient, settings: RemoteSettings, deps: RemoteDeps) {
     this.#client = client;
     this.#settings = settings;
     this.#deps = deps;
     this.#prefix = keyPrefixOf(settings.prefix);
-    this.#hedges = new TokenBucket(HEDGE_BUDGET, deps.clock);
-    const budget = new TokenBucket(RETRY_BUDGET, deps.clock);
+    this.#hedgeDelay = new HedgeDelay(settings.hedgeReadsAfterMs);
+    this.#budget = new TokenBucket(RETRY_BUDGET, deps.clock);
     this.#retries = {
       attempts: settings.maxRetries + 1,
       minBackoffMs: 100,
       maxBackoffMs: 2_000,
-      isRetryable: (error) => asRequestError(error).kind === "transient" && budget.tryTake(),
+      isRetryable: (error) => asRequestError(error).kind === "transient" && this.#budget.tryTake(),
     };
   }
 
@@ -119,14 +122,24 @@ export class RetryingBucket {
   }
 
   getRange(key: string, range: ByteRange, signal: AbortSignal): Promise<Uint8Array> {
-    const { hedgeReadsAfterMs } = this.#settings;
-    const policy = {
-      afterMs: hedgeReadsAfterMs + (range.length / MIB) * HEDGE_MS_PER_MIB,
-      mayHedge: () => hedgeReadsAfterMs > 0 && this.#hedges.tryTake(),
-    };
-    return this.#send({ operation: "get", key, range, sizeBytes: range.length }, signal, (stop) =>
-      hedged((_, own) => this.#client.get(this.#prefix + key, range, own), policy, this.#deps.clock, stop),
-    );
+    const { clock } = this.#deps;
+    const transferMs = (range.length / MIB) * HEDGE_MS_PER_MIB;
+    const mayHedge = (): boolean =>
+      this.#settings.hedgeReadsAfterMs > 0 &&
+      this.#budget.balance() > KEPT_FOR_RETRIES &&
+      this.#budget.tryTake();
+    return this.#send({ operation: "get", key, range, sizeBytes: range.length }, signal, async (stop) => {
+      const policy = { afterMs: this.#hedgeDelay.ms + transferMs, mayHedge };
+      const startMs = clock.monotonicMs();
+      const bytes = await hedged(
+        (_, own) => this.#client.get(this.#prefix + key, range, own),
+        policy,
+        clock,
+        stop,
+      );
+      this.#hedgeDelay.observe(clock.monotonicMs() - startMs - transferMs);
+      return bytes;
+    });
   }
 
   head(key: string, signal: AbortSignal): Promise<ObjectInfo> {

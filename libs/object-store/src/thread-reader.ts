@@ -5,7 +5,7 @@
  * the worker thread without copying.
  */
 import { MessageChannel, type MessagePort } from "node:worker_threads";
-import { systemClock, systemRandom, throwIfAborted, untilAborted } from "@hearth/runtime";
+import { systemClock, systemRandom, throwIfAborted, TimeSlicer, untilAborted } from "@hearth/runtime";
 import { decodeFailure, encodeFailure, type Failure, reportProgress } from "@hearth/worker-pool";
 
 import { FilesystemObjectStore } from "./filesystem/filesystem-object-store.ts";
@@ -76,10 +76,14 @@ function countedAsProgress(bytes: Uint8Array): Uint8Array {
 
 function serveReads(store: BucketReader, port: MessagePort): void {
   const running = new Map<number, AbortController>();
+  const slicer = new TimeSlicer(systemClock);
+  let latestStart = Promise.resolve();
   const read = async (id: number, request: Read): Promise<void> => {
     const controller = new AbortController();
     running.set(id, controller);
     try {
+      // A query sends hundreds of reads at once, and signing them all would block this thread.
+      await (latestStart = latestStart.then(() => slicer.yieldIfDue()));
       const result = await resultOf(store, request, controller.signal);
       const transfer = Array.isArray(result) ? [] : [result.buffer as ArrayBuffer];
       port.postMessage({ id, result } satisfies Response, transfer);

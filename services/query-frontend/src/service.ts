@@ -27,8 +27,6 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps, RepairDeps {
   readonly tenantDeletions: TenantDeletions;
   /** The threads of a query backend in the same process, which then run the short merges. */
   readonly queryThreads?: TaskThreads | undefined;
-  /** Whether the bucket is a local folder instead of remote object storage. */
-  readonly isBucketLocal: boolean;
   readonly findings: QueryFrontend["findings"];
   readonly debugInfoState: QueryFrontend["debugInfoState"];
   readonly tenantSetting: QueryFrontend["tenantSetting"];
@@ -40,15 +38,11 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps, RepairDeps {
 }
 
 /**
- * The fixed cost of opening a block, expressed as an equivalent number of bytes read. Opening a
- * block takes two requests, or about 20 ms. At 50 MB/s, we could read 1 MB in that time.
+ * The fixed cost of opening a block, expressed as an equivalent number of bytes read. A backend
+ * requests all its blocks at once, so this is CPU time and not a round trip. A higher cost would
+ * only split a query into more reads, whose results must then be merged.
  */
-export const BLOCK_COST_BYTES = 2 ** 20;
-/**
- * A local file takes no round trips. A higher cost would only split a query into more reads, whose
- * results must then be merged.
- */
-const LOCAL_BLOCK_COST_BYTES = 2 ** 15;
+export const BLOCK_COST_BYTES = 2 ** 15;
 
 /**
  * The query frontend, which serves the query API. It keeps no state on disk. Dispose of it to stop
@@ -72,8 +66,7 @@ export class QueryFrontendService implements AsyncDisposable {
     const backend = withRepairs(deps, this.#tasks);
     const measured = { ...deps, backend, metrics, partialResults, corruptBlocks: this.#corruptBlocks };
     this.#merger = new Merger(settings, measured);
-    const blockCostBytes = deps.isBucketLocal ? LOCAL_BLOCK_COST_BYTES : BLOCK_COST_BYTES;
-    const plan = { ...settings, blockCostBytes, timeoutMs: settings.queryTimeoutMs };
+    const plan = { ...settings, blockCostBytes: BLOCK_COST_BYTES, timeoutMs: settings.queryTimeoutMs };
     this.#frontend = {
       executor: new QueryExecutor(plan, { ...measured, merger: this.#merger }),
       merger: this.#merger,

@@ -57,7 +57,6 @@ export async function startQueryFrontend(
     tenantDeletions: context.tenantDeletions,
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
     queryThreads: ownBackend?.threads,
-    isBucketLocal: context.settings.storage.backend === "filesystem",
     openBucket: () => context.openObjectStore(),
     discardBlock: (id, signal) => admin.releaseBlocks({ blocks: [id], discard: true }, { signal }),
     discardIndex: (build, id, signal) => context.debugInfo.discardIndex(build, id, signal),

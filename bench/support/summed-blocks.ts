@@ -52,7 +52,6 @@ export function depsOf(blocks: readonly StoredBlock[], cacheBytes: number): Leaf
     cache: new SectionCache(cacheBytes),
     faults: new KnownFaults(systemClock),
     tables: new SharedTables(),
-    readAhead: 4,
     slicer: new TimeSlicer(systemClock),
     openBlock: ({ id }) => ({
       read: (offset, length) => Promise.resolve(objects.get(id)!.slice(offset, offset + length)),

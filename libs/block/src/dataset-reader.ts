@@ -14,9 +14,13 @@ export interface RangeReader {
  */
 const COALESCE_GAP_BYTES = 64 * 1024;
 
-interface Range {
+/** The bytes `[offset, end)` of a block. */
+export interface Extent {
   readonly offset: number;
   readonly end: number;
+}
+
+interface Range extends Extent {
   readonly sections: readonly Section[];
 }
 
@@ -90,6 +94,11 @@ export function sectionOf(dataset: DatasetMeta, kind: SectionKind, block: string
   const section = dataset.sections.find((candidate) => candidate.kind === kind);
   if (!section) throw new DataLossError(`block: section is missing: block=${block} section=${kind}`);
   return section;
+}
+
+/** Returns the reads that {@link fetchStored} makes for these sections. */
+export function extentsOfSections(sections: readonly Section[]): Extent[] {
+  return coalesce(sections);
 }
 
 /** Groups nearby sections into byte ranges that can each be fetched with one request. */

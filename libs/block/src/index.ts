@@ -35,7 +35,7 @@ export {
   readPackedBlocks,
   unpackBlockMeta,
 } from "./codec/packed-meta.ts";
-export { fetchSections, type RangeReader } from "./dataset-reader.ts";
+export { type Extent, extentsOfSections, fetchSections, type RangeReader } from "./dataset-reader.ts";
 export { fetchBlockMeta, type FetchedBlockMeta } from "./fetch-block-meta.ts";
 export { BLOCK_FORMATS, expectKnownFormat } from "./format-versions.ts";
 export { defaultIndexQuotaBytes, INDEX_BYTES, namesProblem } from "./indexed-labels.ts";
@@ -50,7 +50,7 @@ export { FaultySourcesError, type SourceFault } from "./merge/faulty-sources-err
 export { mergeBlocks } from "./merge/merge-blocks.ts";
 export { MergeMemory, type ServiceCounts } from "./merge/merge-memory.ts";
 export { MemoryPartSink, type ByteSink } from "./byte-sink.ts";
-export { type PageSource, readSamplePages } from "./read-sample-pages.ts";
+export { extentsOfPages, type PageSource, readSamplePages } from "./read-sample-pages.ts";
 export { ANY_SPAN, fetchPagesWithIds } from "./sections/ids-section.ts";
 export { decodeBatches, decodeBatchRows } from "./sections/batch-sections.ts";
 export { decodeProfiles, decodeTotals, type StoredRows } from "./sections/profiles-section.ts";

@@ -4,7 +4,7 @@ import { DataLossError } from "@hearth/errors";
 import type { SamplePage } from "@hearth/profile";
 import { throwIfAborted } from "@hearth/runtime";
 import type { DatasetMeta } from "./block-meta.ts";
-import { type RangeReader, sectionOf } from "./dataset-reader.ts";
+import { type Extent, type RangeReader, sectionOf } from "./dataset-reader.ts";
 import { decodeSamplePage, type PagedDataset } from "./sections/samples-section.ts";
 
 /** A request for this many bytes of pages takes about as long as working through them. */
@@ -26,6 +26,8 @@ export interface PageSource extends PagedDataset {
   /** Holds the current page, and is reset for the next. */
   readonly arena: Arena;
 }
+
+type StoredPages = Pick<PageSource, "block" | "meta" | "stored">;
 
 /** Offsets are counted from the start of the block. */
 interface WantedPage {
@@ -76,6 +78,12 @@ export async function* readSamplePages(
   }
 }
 
+/** Returns the reads that {@link readSamplePages} makes for these rows. */
+export function extentsOfPages(source: StoredPages, selected: Uint32Array): Extent[] {
+  const requests = requestsFor(wantedPages(source, selected));
+  return requests.map((pages) => ({ offset: pages[0]!.offset, end: pages.at(-1)!.end }));
+}
+
 function fetchPages(
   pages: readonly WantedPage[],
   reader: RangeReader,
@@ -88,7 +96,7 @@ function fetchPages(
   return fetched;
 }
 
-function wantedPages({ block, meta, stored }: PageSource, selected: Uint32Array): WantedPage[] {
+function wantedPages({ block, meta, stored }: StoredPages, selected: Uint32Array): WantedPage[] {
   if (selected.length === 0) return [];
   const section = sectionOf(meta, "samples", block);
   const pageOf = stored.positions.page;

@@ -70,7 +70,7 @@ export async function* mapUnordered<T, U>(
  * Marks `promise` as handled and returns it. This keeps Node from reporting an unhandled rejection
  * if the promise rejects before we await it.
  */
-function handled<T>(promise: Promise<T>): Promise<T> {
+export function handled<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {});
   return promise;
 }

@@ -1,4 +1,4 @@
-export { mapAhead, mapUnordered } from "./ahead.ts";
+export { handled, mapAhead, mapUnordered } from "./ahead.ts";
 export { scaledLimit, scaleLimits } from "./scaled-limit.ts";
 export { throwIfAborted, untilAborted, itemsUntilAborted } from "./abort.ts";
 export { type Clock, MAX_TIMER_MS, runningMs, Sleeper, sleepInBackground, systemClock } from "./clock.ts";

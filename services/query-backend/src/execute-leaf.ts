@@ -1,12 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import {
-  type DatasetMeta,
-  isUnmerged,
-  mayInferDurations,
-  mayOverlap,
-  type RangeReader,
-  type SectionKind,
-} from "@hearth/block";
+import { mayOverlap, type RangeReader } from "@hearth/block";
 import { DataLossError, InvalidArgumentError, NotFoundError } from "@hearth/errors";
 import {
   AllowedOmissions,
@@ -15,32 +8,30 @@ import {
   type Omission,
   OmissionSchema,
 } from "@hearth/proto/hearth/query/v1";
-import { mapAhead, throwIfAborted, type TimeSlicer } from "@hearth/runtime";
+import { handled, throwIfAborted, type TimeSlicer } from "@hearth/runtime";
 
-import { BufferBudget, CoalescingReader, type Extent, wantedRanges } from "./leaf/fetch/coalescing-reader.ts";
-import { DatasetSource, itemKey } from "./leaf/fetch/dataset-source.ts";
+import { DatasetSource } from "./leaf/fetch/dataset-source.ts";
 import { isFault, type KnownFaults } from "./leaf/fetch/known-faults.ts";
+import { LeafFetcher } from "./leaf/fetch/leaf-fetcher.ts";
 import type { SectionCache } from "./leaf/fetch/section-cache.ts";
 import type { Symbolizer } from "./leaf/fetch/symbolizer.ts";
+import { requestFirst, requestTimes, selectionBytes } from "./leaf/fetch/wanted-sections.ts";
 import { idLookupOf, type LeafRequest } from "./leaf/leaf-request.ts";
 import { Neighbors } from "./leaf/select/neighbors.ts";
 import { SumSelector, UnsuitableRollup } from "./leaf/select/select-sums.ts";
-import { type Needs, readsSamples } from "./leaf/selection.ts";
+import type { Needs } from "./leaf/selection.ts";
 import { DatasetStacks } from "./leaf/stacks/dataset-stacks.ts";
 import type { SharedTables } from "./leaf/stacks/shared-tables.ts";
-import { readRowColumns, readRows } from "./leaf/sum/dataset-reads.ts";
+import { decodeStacks, readRowColumns, readRows } from "./leaf/sum/dataset-reads.ts";
 import { DatasetResults } from "./leaf/sum/dataset-results.ts";
 import { LeafSums } from "./leaf/sum/leaf-sums.ts";
 import { accumulatorOf } from "./queries/accumulators.ts";
 
-/** The number of segments that a leaf fetches ahead of the one that it is reading. */
-const SEGMENTS_AHEAD = 24;
-
 /**
- * Multiplies `readAhead` for a request that allows downsampling and reads no samples, since it
- * needs little of each dataset.
+ * No metadata names the debug information for native frames, so it cannot be requested in advance.
+ * A leaf that uses some therefore names the frames of this many datasets at once.
  */
-const SUMS_AHEAD = 4;
+const CONCURRENT_SYMBOLIZATIONS = 8;
 
 export interface LeafDeps {
   /** Returns a reader for the block's object in the bucket. */
@@ -50,8 +41,6 @@ export interface LeafDeps {
   readonly tables: SharedTables;
   /** Without it, native frames keep their addresses. */
   readonly symbolizer?: Symbolizer;
-  /** How many datasets to prefetch while the current one is summed. At least 1. */
-  readonly readAhead: number;
   /**
    * Lets the leaf yield to other work on this thread. A leaf may contain thousands of small
    * datasets, so if it never yielded, other leaves and cancellation messages would be kept waiting.
@@ -64,8 +53,8 @@ export interface LeafDeps {
 /**
  * Runs the queries of a leaf (one backend's share of a client's query) over all of its datasets
  * (what a block holds for one tenant and service), counting the profiles of a retried push only
- * once. Small datasets are prefetched concurrently, and large ones are read one at a time. All are
- * summed in request order, so that the result does not depend on which read finishes first.
+ * once. Datasets are fetched ahead within a budget, but summed in request
+ * order, so that the result does not depend on which read finishes first.
  *
  * @throws {InvalidArgumentError} if a report exceeds the request's `responseLimit`.
  */
@@ -80,7 +69,8 @@ export async function executeLeaf(
   let fetchedBytes = 0n;
   for (const faultySubsamples = new Set<string>(); ;) {
     const knownCount = faultySubsamples.size;
-    const result = await attempt(request, deps, faultySubsamples, signal);
+    using fetcher = new LeafFetcher(deps.tables.limits.fetchBytes, signal);
+    const result = await attempt(request, deps, faultySubsamples, fetcher);
     fetchedBytes += result.usage!.fetchedBytes;
     if (faultySubsamples.size === knownCount) return { ...result, usage: { ...result.usage!, fetchedBytes } };
   }
@@ -91,8 +81,9 @@ async function attempt(
   request: LeafRequest,
   deps: LeafDeps,
   faultySubsamples: Set<string>,
-  signal: AbortSignal,
+  fetcher: LeafFetcher,
 ): Promise<InvokeResponse> {
+  const { signal } = fetcher;
   const { tables, slicer } = deps;
   const leafTables = { tables, calls: tables.calls(), symbols: tables.symbols() };
   const accumulators = request.queries.map((query) => accumulatorOf(query, leafTables, request));
@@ -100,12 +91,12 @@ async function attempt(
     accumulators.map((accumulator) => accumulator.needs),
     request,
   );
-  const opened = openBlocks(request, needs, deps);
-  const { all, counted: sources, readers } = opened;
+  const { all, counted: sources } = openBlocks(request, fetcher, deps);
   const omissions = new Omissions(request.allowedOmissions, deps.faults);
   const neighbors = new Neighbors(request, all, {
     slicer,
     rowsOf: (source, stop) => readRowColumns(source, { request, needs }, stop),
+    requestRows: (source) => requestTimes(source, { request, needs }),
     // Uploads that are corrupt count as lost. If their profiles belong to the result, the dataset's own
     // turn reports that.
     onError: (source, error) => error instanceof DataLossError || omissions.add(source, error),
@@ -135,18 +126,27 @@ async function attempt(
       faultySubsamples.add(source.blockId);
     else omissions.add(source, error);
   };
-  const readAhead = deps.readAhead * (request.downsampling && !readsSamples(needs) ? SUMS_AHEAD : 1);
-  const prefetchAfter = segmentPrefetcher(request, opened, deps, signal);
-  const steps = mapAhead(sources.entries(), readAhead, async ([position, source]) => {
-    prefetchAfter(source.blockPosition);
+  const works = sources.map((source, position) => ({
+    reader: source.reader,
+    request: () => requestFirst(source, plan),
+    memoryBytes: selectionBytes(source, plan),
+    start: () => ({ source, position, read: handled(readRows(source, plan, signal)), isDecoded: false }),
+  }));
+  let usesDebugFiles = false;
+  for await (const started of fetcher.inTurns(works, () => slicer.yieldIfDue())) {
+    await slicer.yieldIfDue();
+    for (const next of started.slice(0, usesDebugFiles ? CONCURRENT_SYMBOLIZATIONS : 1)) {
+      if (next.isDecoded) continue;
+      next.isDecoded = true;
+      next.read = handled(next.read.then((read) => read && decodeStacks(next.source, read, plan, signal)));
+    }
+    const { source, position, read } = started[0]!;
     const omit = (error: unknown): undefined => skip(source, error);
-    const read = await readRows(source, plan, signal).catch(omit);
-    return { source, add: () => read && sums.addRows(position, source, read, signal).catch(omit) };
-  });
-  for await (const { source, add } of steps) {
+    const selected = await read.catch(omit);
     await slicer.yieldIfDue();
     throwIfAborted(signal);
-    await add();
+    if (selected) await sums.addRows(position, source, selected, signal).catch(omit);
+    usesDebugFiles ||= source.symbolizationKey !== "";
     source.release();
     deps.checkMemory?.();
     if (accumulators.every((accumulator) => accumulator.hasExceededLimit?.())) break;
@@ -154,7 +154,6 @@ async function attempt(
   // Internal labels and the service are the same in all series of a sender.
   if (request.matchers.some(({ name }) => !name.startsWith("__") && name !== "service_name"))
     for (const accumulator of accumulators) await accumulator.readUnselected?.(signal);
-  const fetchedBytes = readers.reduce((sum, reader) => sum + reader.fetchedBytes, 0);
   const reports = accumulators.map((accumulator) => ({ report: accumulator.report(request.responseLimit) }));
   const matched =
     sums.usage.samplingInterval > 0 && accumulators.flatMap((accumulator) => accumulator.matched?.() ?? []);
@@ -162,7 +161,7 @@ async function attempt(
     reports,
     usage: {
       ...sums.usage,
-      fetchedBytes: BigInt(fetchedBytes),
+      fetchedBytes: BigInt(fetcher.fetchedBytes),
       profileCount: BigInt(sums.usage.profileCount),
       sampleCount: BigInt(sums.usage.sampleCount),
       ...(matched && { matched }),
@@ -176,78 +175,35 @@ interface OpenBlocks {
   readonly all: readonly DatasetSource[];
   /** The datasets that may have a profile that counts. The others are read only as neighbors. */
   readonly counted: readonly DatasetSource[];
-  readonly readers: readonly CoalescingReader[];
 }
-
-/** These sections have the times of a dataset's uploads. */
-const ROW_SECTIONS: ReadonlySet<SectionKind> = new Set(["series", "profiles", "rows"]);
 
 function openBlocks(
   request: LeafRequest,
-  needs: Needs,
+  fetcher: LeafFetcher,
   { openBlock, cache, faults, symbolizer }: LeafDeps,
 ): OpenBlocks {
   const { proration, kinds } = request;
   const neighborBlocks = new Set(request.neighborBlocks);
-  const budget = new BufferBudget();
   const [all, counted]: [DatasetSource[], DatasetSource[]] = [[], []];
-  const readers = request.blocks.map((block, position) => {
-    const isCounted = (dataset: DatasetMeta): boolean =>
-      !neighborBlocks.has(block.id) && (!proration || mayOverlap(dataset, block.kind, kinds, proration));
-    const isNeeded = (dataset: DatasetMeta, kind: SectionKind): boolean =>
-      isCounted(dataset) || (ROW_SECTIONS.has(kind) && mayInferDurations(dataset, block.kind, kinds));
-    const wanted = (): Extent[] =>
-      wantedRanges(
-        block,
-        { ...request, needs },
-        (dataset, { kind }) => !isNeeded(dataset, kind) || cache.has(itemKey(block, dataset, kind)),
-      );
-    const reader = new CoalescingReader(openBlock(block), wanted, budget);
-    for (const [dataset, { tenant }] of block.datasets.entries()) {
-      if (!request.tenants.includes(tenant)) {
+  for (const [position, block] of request.blocks.entries()) {
+    const object = openBlock(block);
+    for (const [dataset, meta] of block.datasets.entries()) {
+      if (!request.tenants.includes(meta.tenant)) {
         throw new InvalidArgumentError(
-          `dataset belongs to a tenant that is not part of the request: tenant=${tenant} block=${block.id}`,
+          `dataset belongs to a tenant that is not part of the request: tenant=${meta.tenant} block=${block.id}`,
         );
       }
       const source = new DatasetSource(
         block,
         { block: position, dataset },
-        { reader, cache, faults, symbolizer },
+        { reader: fetcher.readerOf(object), cache, faults, symbolizer },
       );
       all.push(source);
-      if (isCounted(source.meta)) counted.push(source);
+      if (!neighborBlocks.has(block.id) && (!proration || mayOverlap(meta, block.kind, kinds, proration)))
+        counted.push(source);
     }
-    return reader;
-  });
-  return { all, counted, readers };
-}
-
-/**
- * Returns a function that starts to fetch the segments after a block. A leaf may read dozens of
- * them, each with many small datasets, so reading a few datasets ahead would still mean waiting for
- * one request after another.
- */
-function segmentPrefetcher(
-  { blocks }: LeafRequest,
-  { counted, readers }: OpenBlocks,
-  { cache }: LeafDeps,
-  signal: AbortSignal,
-): (position: number) => void {
-  const wanted = new Set(counted.map(({ blockPosition }) => blockPosition));
-  let next = 0;
-  return (position) => {
-    for (
-      next = Math.max(next, position + 1);
-      next <= position + SEGMENTS_AHEAD && next < blocks.length;
-      next++
-    ) {
-      const block = blocks[next]!;
-      const [first] = block.datasets;
-      // If the rows of this unmerged dataset are cached, all that we need of it probably is too.
-      if (wanted.has(next) && first && isUnmerged(first) && !cache.has(itemKey(block, first, "rows")))
-        readers[next]!.prefetch(signal);
-    }
-  };
+  }
+  return { all, counted };
 }
 
 /** Combines the data requirements of all queries in a leaf. */

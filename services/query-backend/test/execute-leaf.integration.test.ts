@@ -60,7 +60,6 @@ function store(blocks: readonly (readonly RowSketch[])[]): { metas: BlockMeta[];
     cache: new SectionCache(1 << 20),
     faults: new KnownFaults(systemClock),
     tables: new SharedTables(),
-    readAhead: 2,
     slicer: new TimeSlicer(systemClock),
     openBlock: ({ id }) => ({
       read: (offset, length) => Promise.resolve(objects.get(id)!.slice(offset, offset + length)),

@@ -41,7 +41,7 @@ export const CALM: Circumstances = { deletions: [], hasDebugFile: false, prefixe
 export const CLUSTER: Cluster = {
   backendCount: 1,
   roundNodes: 10_000,
-  limits: { tableBytes: 1e9, smallStacks: 1e6, maxBufferedNodes: 1e6, maxNodes: 1e6 },
+  limits: { tableBytes: 1e9, smallStacks: 1e6, fetchBytes: 1e7, maxBufferedNodes: 1e6, maxNodes: 1e6 },
   tenantLimits: { timeBudgetMs: 1e-6, failOnPartialResponse: true },
 };
 

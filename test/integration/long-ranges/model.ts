@@ -51,6 +51,7 @@ export const anyLayout: fc.Arbitrary<Pushed & Cluster> = fc
     limits: fc.record({
       tableBytes: fc.constantFrom(2000, 1e9),
       smallStacks: fc.constantFrom(0, 0, 30, 1e6),
+      fetchBytes: fc.constantFrom(1, 30_000, 1e7),
       maxBufferedNodes: fc.constantFrom(8, 20, 1e6),
       maxNodes: fc.constant(1e6),
     }),

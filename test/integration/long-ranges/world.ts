@@ -81,7 +81,6 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
     cache: new SectionCache(2 ** 30),
     tables: new SharedTables(cluster.limits),
     faults: new KnownFaults(test.clock),
-    readAhead: 2,
     slicer: { yieldIfDue: async () => {} },
     openBlock: ({ id }) => ({
       read: async (offset, length) => {

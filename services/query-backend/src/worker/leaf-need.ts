@@ -1,14 +1,15 @@
 /*
  * Predicts the peak memory of a leaf (one backend's share of a query) from the metadata of its
  * datasets. A short leaf, with little data, takes about as much as all its decoded datasets. A long
- * one reads a dataset at a time, so it takes the largest of them, its running sums, and the garbage
- * that accumulates until V8 collects it. The numbers were measured; the metric
+ * one sums a dataset at a time, so it takes the largest of them, its running sums, all that it has
+ * fetched ahead, and the garbage that accumulates until V8 collects it. The numbers were measured; the metric
  * `pyroscope_task_memory_ratio` shows how accurate they are.
  */
 import { kindOfLevel } from "@hearth/block";
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { InvokeRequest, Query } from "@hearth/proto/hearth/query/v1";
 import type { MemoryNeed } from "@hearth/worker-pool";
+import { memoryLimitsOf } from "../leaf/stacks/memory-limits.ts";
 import { readsStacks } from "./split-leaf.ts";
 
 const MIB = 2 ** 20;
@@ -73,7 +74,8 @@ export function leafNeed(
     ? Math.max(largestBytes, GARBAGE_BYTES.stacks) + sumsBytes
     : largestBytes + GARBAGE_BYTES[queries.every(keepsOnlyLabels) ? "labels" : "rows"];
   const shortBytes = largestBytes + FURTHER_SHARE * (totalBytes - largestBytes);
-  const readBytes = Math.min(shortBytes, longBytes);
+  // Half of the budget for fetching holds buffers. The other half holds rows that the cache counts.
+  const readBytes = Math.min(shortBytes, longBytes + memoryLimitsOf(workingBytes).fetchBytes / 2);
   const resultBytes = RESULT_NODE_BYTES * Math.min(stackCount, Math.max(0, ...queries.map(maxNodesOf)));
   // Metadata cannot tell how many stacks a filter or a subsample leaves, or how many datasets
   // share. So a leaf may try with much less, and stops by itself if that is not enough.

@@ -13,7 +13,7 @@ import {
   type InvokeResponse,
   InvokeResponseSchema,
 } from "@hearth/proto/hearth/query/v1";
-import { sizeOf, systemClock } from "@hearth/runtime";
+import { KeyedSemaphore, sizeOf, systemClock } from "@hearth/runtime";
 import { fairnessKeyOf } from "@hearth/tenancy";
 import {
   askForMemory,
@@ -41,8 +41,8 @@ import { TimeSlices } from "./time-slices.ts";
 /** Encoding copies a response twice, and a response that we cache is encoded twice. */
 const RESPONSE_COPIES = 4;
 
-/** The number of datasets that a leaf fetches ahead of the one that it is summing. */
-const READ_AHEAD_DATASETS = 8;
+/** Each request takes a connection or a file, so a tenant's leaves in a thread share this many. */
+const MAX_TENANT_REQUESTS = 512;
 
 const settings = workerData as QueryWorkerSettings;
 
@@ -54,10 +54,10 @@ const deps: Omit<LeafDeps, "slicer" | "openBlock"> = {
   cache: caches.sections,
   faults: new KnownFaults(systemClock),
   tables: caches.tables,
-  readAhead: READ_AHEAD_DATASETS,
 };
 const catalog = new IndexCatalog(store, caches.sections, systemClock);
 const slices = new TimeSlices({ clock: systemClock });
+const requests = new KeyedSemaphore({ perKey: MAX_TENANT_REQUESTS, total: Infinity });
 const loadedEntries = new Set<string>();
 
 serveCalls(async (call: WorkerCall, signal) => {
@@ -136,7 +136,8 @@ function replyOf(response: Uint8Array): LeafReply {
 function blockOpener(fairnessKey: string): LeafDeps["openBlock"] {
   return (block) => ({
     async read(offset, length, signal) {
-      const bytes = await store.getRange(blockObjectKey(block), { offset, length }, signal);
+      const fetch = () => store.getRange(blockObjectKey(block), { offset, length }, signal);
+      const bytes = await requests.run(fairnessKey, fetch, signal);
       await slices.yieldIfDue(fairnessKey);
       reportProgress(bytes.length);
       return bytes;

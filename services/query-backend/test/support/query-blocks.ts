@@ -35,6 +35,23 @@ export interface StoredBlock {
 export function segment(rows: readonly RowSketch[], number: number): StoredBlock {
   const sink = new MemoryPartSink();
   const writer = new BlockWriter({ tenant: "", shard: 1, kind: SEGMENT, createdBy: "test" }, sink);
+  return written(rows, number, writer, sink);
+}
+
+/** Builds a block whose datasets have subsamples, sums and several pages, however small they are. */
+export function pagedBlock(rows: readonly RowSketch[], number: number): StoredBlock {
+  const sink = new MemoryPartSink();
+  const options = { pageValues: 64, downsampledFrom: { values: 0, rows: 0 } };
+  const writer = new BlockWriter({ tenant: "acme", shard: 1, level: 1, createdBy: "test" }, sink, options);
+  return written(rows, number, writer, sink);
+}
+
+function written(
+  rows: readonly RowSketch[],
+  number: number,
+  writer: BlockWriter,
+  sink: MemoryPartSink,
+): StoredBlock {
   const services = Map.groupBy(rows, ({ labels }) => labels["service_name"]!);
   for (const [service, ofService] of services) {
     const merger = new ProfileMerger();
@@ -125,7 +142,6 @@ export async function runQueries(
     faults: new KnownFaults(systemClock),
     tables,
     ...symbolization,
-    readAhead: 2,
     // A pause waits for the pending reads, so with a real clock, round trips would depend on speed.
     slicer: new TimeSlicer({ monotonicMs: () => 0 }),
     openBlock: ({ id, datasets }) => ({

@@ -68,7 +68,6 @@ class Backend {
       cache: new SectionCache(0),
       tables: new SharedTables(),
       faults: this.#faults,
-      readAhead: 2,
       slicer: new TimeSlicer(this.clock),
       openBlock,
     };

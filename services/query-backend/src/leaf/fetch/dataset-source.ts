@@ -11,6 +11,8 @@ import {
   decodeSummedRows,
   decodeSymbols,
   decodeTotals,
+  extentsOfPages,
+  extentsOfSections,
   fetchPagesWithIds,
   fetchRetainedSamples,
   fetchSections,
@@ -19,6 +21,7 @@ import {
   pageOfRetainedSamples,
   profileHashes,
   type RangeReader,
+  type Section,
   type SectionKind,
   type StoredRows,
   type SummedKind,
@@ -38,8 +41,8 @@ import { throwIfAborted } from "@hearth/runtime";
 import type { Symbols } from "@hearth/symbols";
 import { unnamedBinaries, type Symbolizer, type Symbolization } from "./symbolizer.ts";
 import { isFault, type KnownFaults } from "./known-faults.ts";
-import type { CoalescingReader } from "./coalescing-reader.ts";
-import { MAX_CACHED_PAGES, type Pages, scanPages } from "./sample-pages.ts";
+import type { DatasetReader } from "./leaf-fetcher.ts";
+import { MAX_CACHED_PAGES, isInPages, type Pages, scanPages } from "./sample-pages.ts";
 import type { Cacheable, SectionCache } from "./section-cache.ts";
 import { type Sampling, sizeOfSubsample } from "../subsample-choice.ts";
 
@@ -69,8 +72,8 @@ export class DatasetSource {
    * the chosen subsample, a stored subset of the dataset's samples.
    */
   sampling: Sampling | undefined;
+  readonly reader: DatasetReader;
   readonly #block: BlockMeta;
-  readonly #reader: CoalescingReader;
   readonly #cache: SectionCache;
   readonly #faults: KnownFaults;
   /** The batches of an unmerged dataset, which contain both its samples and its symbols. */
@@ -82,12 +85,11 @@ export class DatasetSource {
   /** If this is set, the rows of all other pages appear to have no samples. */
   #wantedPages: readonly number[] | undefined;
 
-  /** @param deps.reader - the block's reader, which is shared by all datasets in the block. */
   constructor(
     block: BlockMeta,
     positions: { block: number; dataset: number },
     deps: {
-      reader: CoalescingReader;
+      reader: DatasetReader;
       cache: SectionCache;
       faults: KnownFaults;
       symbolizer?: Symbolizer | undefined;
@@ -98,7 +100,7 @@ export class DatasetSource {
     this.blockPosition = positions.block;
     this.position = positions.dataset;
     this.#faults = deps.faults;
-    this.#reader = deps.reader;
+    this.reader = deps.reader;
     this.#cache = deps.cache;
     this.#symbolizer = deps.symbolizer;
   }
@@ -121,13 +123,41 @@ export class DatasetSource {
     return this.sampling?.subsample ? sizeOfSubsample(this.sampling.subsample) : this.meta;
   }
 
-  /**
-   * Frees the read buffers for this dataset and for all earlier datasets in the block. Call this
-   * once you have finished reading those datasets.
-   */
+  /** Frees the decoded symbols and batches. Call this once the dataset has been summed. */
   release(): void {
     this.#batches = this.#symbols = undefined;
-    this.#reader.release(this.meta.offset + this.meta.sizeBytes);
+  }
+
+  /** Tells whether an item is cached, or is being loaded. */
+  has(item: string): boolean {
+    return this.#cache.has(itemKey(this.#block, this.meta, item));
+  }
+
+  /** Has those of these sections fetched in advance that the dataset has and the cache lacks. */
+  request(kinds: readonly SectionKind[]): void {
+    this.#request(this.#sections(kinds).filter(({ kind }) => !this.has(kind)));
+  }
+
+  requestSymbols(): void {
+    this.#request(this.#symbolSections);
+  }
+
+  /** Has all that `samplePages` or `subsampledPage` will read for these rows fetched in advance. */
+  async requestSamples(selected: Uint32Array, signal: AbortSignal): Promise<void> {
+    const { subsample } = this.sampling ?? {};
+    if (subsample) return this.#request(subsample.types.map(({ retained }) => retained));
+    const stored = isUnmerged(this.meta) ? undefined : await this.#storedRows(signal);
+    if (!stored || this.#cachesSamples(stored)) return this.request(["samples", "batches"]);
+    const wanted = selected.filter(isInPages(stored, this.#wantedPages));
+    this.reader.request(extentsOfPages({ block: this.blockId, meta: this.meta, stored }, wanted));
+  }
+
+  #request(sections: readonly Section[]): void {
+    if (!this.#faults.get(this.blockId)) this.reader.request(extentsOfSections(sections));
+  }
+
+  #sections(kinds: readonly SectionKind[]): Section[] {
+    return this.meta.sections.filter(({ kind }) => kinds.includes(kind));
   }
 
   /**
@@ -136,6 +166,11 @@ export class DatasetSource {
    */
   get symbolizationKey(): string {
     return this.#symbolization?.key ?? "";
+  }
+
+  /** Tells whether {@link findSymbolization} can do without reading the symbols. */
+  get knowsBinaries(): boolean {
+    return !this.#symbolizer?.isEnabled(this.meta.tenant) || this.has(`binaries/${this.#symbolsKey}`);
   }
 
   /** Finds the debug information for native frames. Call this before reading any stack traces. */
@@ -189,8 +224,7 @@ export class DatasetSource {
 
   /** Like {@link rows}, but cheaper. The rows may lack their periods and numbers of samples. */
   totals(signal: AbortSignal): Promise<RowColumns> {
-    if (isUnmerged(this.meta) || this.#cache.has(itemKey(this.#block, this.meta, "profiles")))
-      return this.rows(signal);
+    if (isUnmerged(this.meta) || this.has("profiles")) return this.rows(signal);
     const decode = (sections: Sections) => decodeTotals(sections.get("profiles")!, this.meta.seriesCount);
     return this.#item("totals", ["profiles"], decode, signal);
   }
@@ -273,10 +307,13 @@ export class DatasetSource {
     }
     const stored = await this.#storedRows(signal);
     const wanted = this.#wantedPages;
-    const isCached = !this.lacksIds && stored.pages.length <= (wanted ? 1 : MAX_CACHED_PAGES);
-    const reader = isCached ? await this.#cachedSamples(signal) : this.#reader;
+    const reader = this.#cachesSamples(stored) ? await this.#cachedSamples(signal) : this.reader;
     const source = { block: this.blockId, meta: this.meta, stored, stacktraceCount };
-    return scanPages({ ...source, reader, direct: this.#reader.direct, wanted }, selected, signal);
+    return scanPages({ ...source, reader, direct: this.reader.direct, wanted }, selected, signal);
+  }
+
+  #cachesSamples({ pages }: StoredRows): boolean {
+    return !this.lacksIds && pages.length <= (this.#wantedPages ? 1 : MAX_CACHED_PAGES);
   }
 
   /**
@@ -300,7 +337,7 @@ export class DatasetSource {
     return this.#symbolizedIfPossible((symbolization) => {
       const load = async (stop: AbortSignal): Promise<T> =>
         derive(await this.#symbolized(symbolization, stop));
-      return this.remember(`${item}/${this.#symbolsKey}/${symbolization?.key ?? ""}`, load, signal, true);
+      return this.remember(this.#derivedItem(item), load, signal, true);
     }, signal);
   }
 
@@ -316,6 +353,15 @@ export class DatasetSource {
       return { value, sizeBytes: estimateSizeBytes(value), isBulk, level: this.#block.kind.storedLevel };
     };
     return this.#cache.get(itemKey(this.#block, this.meta, item), measured, signal);
+  }
+
+  /** Tells whether {@link fromSymbols} has this item without reading anything. */
+  hasFromSymbols(item: string): boolean {
+    return this.knowsBinaries && this.has(this.#derivedItem(item));
+  }
+
+  #derivedItem(item: string): string {
+    return `${item}/${this.#symbolsKey}/${this.symbolizationKey}`;
   }
 
   /** If native frames cannot be named, they keep their addresses. */
@@ -347,14 +393,18 @@ export class DatasetSource {
       this.#batches = decodeBatches(sections.get("batches")!, this.meta);
       return this.#batches.map(({ symbols }) => symbols);
     };
+    const meta = { ...this.meta, sections: this.#symbolSections };
     const kinds: SectionKind[] = isUnmerged(this.meta) ? ["batches"] : ["names", "symbols"];
-    const meta = { ...this.meta, sections: this.sampling?.subsample?.symbols ?? this.meta.sections };
     const read = async (reader: RangeReader) =>
       decode(await fetchSections(meta, kinds, { reader, block: this.blockId }, signal));
     return (this.#symbols ??= await this.#readTwice(
       itemKey(this.#block, meta, `symbols/${this.#symbolsKey}`),
       read,
     ));
+  }
+
+  get #symbolSections(): readonly Section[] {
+    return this.sampling?.subsample?.symbols ?? this.#sections(["names", "symbols", "batches"]);
   }
 
   /** Distinguishes the symbols of the dataset and of each subsample in cache keys. */
@@ -399,12 +449,12 @@ export class DatasetSource {
     const fault = this.#faults.get(key) ?? this.#faults.get(this.blockId);
     if (fault) throw fault;
     try {
-      return await read(this.#reader);
+      return await read(this.reader);
     } catch (error) {
       if (!(error instanceof DataLossError)) throw error;
     }
     try {
-      return await read(this.#reader.direct);
+      return await read(this.reader.direct);
     } catch (error) {
       if (error instanceof DataLossError) this.#faults.remember(key, error);
       throw error;

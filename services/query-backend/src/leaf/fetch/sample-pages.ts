@@ -1,4 +1,11 @@
-import { NO_SAMPLES, PAGE_VALUES, readSamplePages, type DatasetMeta, type PageSource } from "@hearth/block";
+import {
+  NO_SAMPLES,
+  PAGE_VALUES,
+  readSamplePages,
+  type DatasetMeta,
+  type PageSource,
+  type StoredRows,
+} from "@hearth/block";
 import { Arena } from "@hearth/columns";
 import type { SamplePage } from "@hearth/profile";
 
@@ -15,6 +22,15 @@ export function hasFewPages({ sampleCount }: DatasetMeta): boolean {
   return sampleCount <= MAX_CACHED_PAGES * PAGE_VALUES;
 }
 
+/** Returns a test of whether a row's samples lie in one of `pages`. Undefined stands for all. */
+export function isInPages(
+  { positions }: StoredRows,
+  pages: readonly number[] | undefined,
+): (row: number) => boolean {
+  const wanted = pages && new Set(pages);
+  return (row) => wanted?.has(positions.page?.[row] ?? 0) ?? true;
+}
+
 /**
  * Yields the pages with selected rows. Each is only valid until the scan goes on or ends.
  *
@@ -28,8 +44,7 @@ export async function* scanPages(
 ): AsyncGenerator<SamplePage> {
   if (source.wanted) {
     const { stored } = source;
-    const wanted = new Set(source.wanted);
-    const isWanted = (row: number): boolean => wanted.has(stored.positions.page?.[row] ?? 0);
+    const isWanted = isInPages(stored, source.wanted);
     const rows = { ...stored.rows, firstSample: new Uint32Array(stored.rows.count + 1) };
     yield { rows, selected: selected.filter((row) => !isWanted(row)), samples: NO_SAMPLES };
     selected = selected.filter(isWanted);

@@ -95,9 +95,9 @@ export class SectionCache {
     this.#onAdded();
   }
 
-  /** Returns whether the cache currently holds a value for `key`. */
+  /** Returns whether the cache holds a value for `key`, or is loading one. */
   has(key: string): boolean {
-    return this.#small.has(key) || this.#bulk.has(key);
+    return this.#small.has(key) || this.#bulk.has(key) || this.#loads.isLoading(key);
   }
 
   /** Evicts entries until the rest fits. Small entries can claim three quarters of the capacity. */

@@ -33,6 +33,10 @@ export class SharedLoads<K, T> {
     }
   }
 
+  isLoading(key: K): boolean {
+    return this.#loads.has(key);
+  }
+
   #start(key: K, load: (signal: AbortSignal) => Promise<T>): Load<T> {
     const abort = new AbortController();
     const started: Load<T> = { promise: load(abort.signal), abort, waiting: 0 };

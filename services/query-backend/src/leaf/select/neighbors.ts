@@ -15,14 +15,16 @@ import type { LeafRequest } from "../leaf-request.ts";
 import type { Sender } from "../selection.ts";
 import { deletedRangesOf, visibleRows } from "./select-rows.ts";
 
-/** The number of datasets whose rows are fetched at once. */
-const READ_AHEAD = 32;
+/** This many datasets are read at once, in case their rows did not fit into the budget for fetching. */
+const CONCURRENT_READS = 32;
 /** Other work on the thread gets a chance after this many rows. */
 const ROWS_PER_STEP = 8192;
 
 export interface NeighborDeps {
   /** Loads the rows of a dataset in the form that the query itself uses, so that they are cached once. */
   readonly rowsOf: (source: DatasetSource, signal: AbortSignal) => Promise<RowColumns>;
+  /** Has the series and rows of a dataset fetched in advance. */
+  readonly requestRows: (source: DatasetSource) => void;
   readonly slicer: Pick<TimeSlicer, "yieldIfDue">;
   /** Receives the error of a dataset that cannot be read, and throws it if the leaf must fail. */
   readonly onError: (source: DatasetSource, error: unknown) => void;
@@ -142,7 +144,8 @@ export class Neighbors {
       meta.minTimeMs < endMs && meta.maxTimeMs >= startMs ? "wanted" : "other",
     );
     timeline.unread = other;
-    const reads = mapAhead(wanted, READ_AHEAD, (source) =>
+    for (const source of wanted) this.#deps.requestRows(source);
+    const reads = mapAhead(wanted, CONCURRENT_READS, (source) =>
       this.#add(timeline, source, signal).catch((error: unknown) => this.#deps.onError(source, error)),
     );
     for await (const _ of reads) {

@@ -84,7 +84,6 @@ async function runQueries(
     cache: new SectionCache(1 << 20),
     faults: new KnownFaults(systemClock),
     tables: new SharedTables(),
-    readAhead: 2,
     slicer: new TimeSlicer(systemClock),
     openBlock: () => ({ read: async (offset, length) => bytes.slice(offset, offset + length) }),
   };

@@ -5,7 +5,7 @@ import type { DatasetSource } from "../fetch/dataset-source.ts";
 import type { Needs, IndexedStacks, Selection } from "../selection.ts";
 import { type LeafTables, SharedSymbols } from "./shared-tables.ts";
 
-/** A dataset with more samples is stored in several pages, so it is not read ahead. */
+/** A dataset with more samples is stored in several pages, so it is not decoded ahead. */
 const SMALL_SAMPLES = 2 ** 18;
 
 type Table = CallTable | SharedSymbols;
@@ -26,9 +26,18 @@ export class DatasetStacks {
     this.#needs = needs;
   }
 
-  /** Tells whether a dataset takes so little memory that it may be read ahead. */
+  /** Tells whether a dataset takes so little memory that it may be decoded ahead. */
   isSmall({ stacktraceCount, sampleCount }: DatasetSource["size"]): boolean {
     return stacktraceCount <= this.#tables.tables.limits.smallStacks && sampleCount <= SMALL_SAMPLES;
+  }
+
+  /** Tells whether {@link of} will do without the dataset's symbols. */
+  knows(source: DatasetSource): boolean {
+    const { calls, symbols, onlyMatchesStacks } = this.#needs;
+    if (onlyMatchesStacks && source.sampling?.subsample) return false;
+    const isKnown = (table: Table): boolean =>
+      source.lacksIds || (this.#fits(table, source) && source.hasFromSymbols(`numbers/${table.id}`));
+    return (!calls || isKnown(this.#tables.calls)) && (!symbols || isKnown(this.#tables.symbols));
   }
 
   async of(
@@ -60,8 +69,7 @@ export class DatasetStacks {
   async #shared<T extends Table>(table: T, source: DatasetSource, signal: AbortSignal) {
     // The dataset has none of the IDs that the query looks for, so no sample will be read.
     if (source.lacksIds) return { table, isShared: true, numberOf: new Uint32Array(1) };
-    if (source.size.stacktraceCount > this.#tables.tables.limits.smallStacks || !this.#hasCapacity(table))
-      return undefined;
+    if (!this.#fits(table, source)) return undefined;
     const numberOf = await source.fromSymbols(`numbers/${table.id}`, (all) => mergeAll(table, all), signal);
     return { table, isShared: true, numberOf };
   }
@@ -70,6 +78,10 @@ export class DatasetStacks {
     if (!this.#frames || !this.#hasCapacity(this.#frames)) this.#frames = new CallTable(NO_ID);
     const tree = this.#frames.unmerged(symbols, memory);
     return { table: { count: tree.parent.length, view: () => tree }, isShared: false, numberOf: tree.nodeOf };
+  }
+
+  #fits(table: Table, { size }: DatasetSource): boolean {
+    return size.stacktraceCount <= this.#tables.tables.limits.smallStacks && this.#hasCapacity(table);
   }
 
   #hasCapacity({ sizeBytes }: Table): boolean {

@@ -9,10 +9,12 @@ export interface MemoryLimits {
    */
   readonly tableBytes: number;
   /**
-   * A dataset with at most this many stack traces is small. Small datasets are read ahead and
-   * merged into the shared tables. Large ones are read one at a time, and have tables of their own.
+   * A dataset with at most this many stack traces is small. Small datasets are merged into the
+   * shared tables. Large ones have tables of their own.
    */
   readonly smallStacks: number;
+  /** The memory for all that a leaf fetches and selects ahead of the dataset that it is summing. */
+  readonly fetchBytes: number;
   /** The number of call tree nodes or sums that a query keeps between datasets. */
   readonly maxBufferedNodes: number;
   /** The most nodes that a query can work on at once. */
@@ -21,12 +23,15 @@ export interface MemoryLimits {
 
 /** A node takes about 80 bytes while it is worked on, in a table, with sums and with totals. */
 const NODE_BYTES = 80;
+/** Summing this much takes far longer than a round trip, so fetching further ahead gains nothing. */
+const MAX_FETCH_BYTES = 64 * 2 ** 20;
 
 export function memoryLimitsOf(workingBytes = DEFAULT_WORKING_BYTES): MemoryLimits {
   const maxNodes = Math.ceil(workingBytes / NODE_BYTES);
   return {
     tableBytes: workingBytes / 8,
     smallStacks: Math.ceil(maxNodes / 32),
+    fetchBytes: Math.min(MAX_FETCH_BYTES, workingBytes / 4),
     maxBufferedNodes: Math.ceil(maxNodes / 4),
     maxNodes,
   };

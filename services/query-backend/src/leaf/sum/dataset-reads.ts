@@ -1,4 +1,4 @@
-import { hasSection, downsamplePage } from "@hearth/block";
+import { downsamplePage } from "@hearth/block";
 import { Arena } from "@hearth/columns";
 import { withQueriedProfileNames, selectSeries } from "@hearth/labels";
 import type { RowColumns, SamplePage } from "@hearth/profile";
@@ -7,6 +7,7 @@ import type { Neighbors } from "../select/neighbors.ts";
 import { prorateRows } from "../select/prorate.ts";
 import type { DatasetResults, CacheLookup } from "./dataset-results.ts";
 import type { DatasetSource } from "../fetch/dataset-source.ts";
+import { needsOnlyTotals, requestRows } from "../fetch/wanted-sections.ts";
 import type { DatasetStacks } from "../stacks/dataset-stacks.ts";
 import {
   deletedRangesOf,
@@ -41,12 +42,12 @@ export interface SelectedRows {
   /** Stored per-minute sums. The individual rows of those minutes are left out of `selection`. */
   readonly minutes?: Selection;
   readonly lookup?: CacheLookup | undefined;
-  /** Present for a small dataset whose result is not cached. */
+  /** Present after {@link decodeStacks} for a small dataset whose result is not cached. */
   readonly pages?: Pages<Selection>;
 }
 
 const NO_ROWS = new Uint32Array(0);
-/** The decoded size of the largest subsample that is read ahead. */
+/** The decoded size of the largest subsample that is decoded ahead. */
 const SUBSAMPLE_BYTES = 16 << 20;
 
 /**
@@ -83,15 +84,10 @@ export async function readRows(
 /** Loads the rows of a dataset, without the columns that only tell where its samples are, if it can. */
 export function readRowColumns(
   source: DatasetSource,
-  { request, needs }: Pick<ReadPlan, "request" | "needs">,
+  plan: Pick<ReadPlan, "request" | "needs">,
   signal: AbortSignal,
 ): Promise<RowColumns> {
-  // Sums and subsamples need only the totals of rows.
-  const hasSubstitute = request.downsampling?.maxSamplingInterval
-    ? hasSection(source.meta, "subsamples")
-    : !readsSamples(needs);
-  const onlyTotals = needs.onlyTotals || (request.downsampling && hasSubstitute);
-  return onlyTotals ? source.totals(signal) : source.rows(signal);
+  return needsOnlyTotals(source, plan) ? source.totals(signal) : source.rows(signal);
 }
 
 async function prorated(
@@ -116,7 +112,7 @@ async function prorated(
   };
 }
 
-/** Chooses the subsample to read. The samples of a small dataset are read ahead too. */
+/** Chooses the subsample to read, and requests the samples and symbols unless a result is cached. */
 async function chooseSamples(
   source: DatasetSource,
   selection: Selection,
@@ -130,10 +126,35 @@ async function chooseSamples(
     if (readsSamples(needs)) source.sampling = subsamples.choose(request.downsampling.maxSamplingInterval);
     selection = { ...selection, subsamples };
   }
-  if (!readsSamples(needs) || !stacks.isSmall(source.size)) return { selection };
-  const lookup = await findResult(source, selection, plan, signal);
-  if (lookup?.found) return { selection, lookup };
-  return { selection, lookup, pages: await readPages(source, selection, stacks, signal) };
+  if (!readsSamples(needs)) return { selection };
+  // Decoded symbols are too large to keep for all the datasets that are ahead of their turn.
+  const mayLookUp = source.knowsBinaries || !(needs.calls || needs.symbols);
+  const read: SelectedRows = {
+    selection,
+    ...(mayLookUp && { lookup: await findResult(source, selection, plan, signal) }),
+  };
+  if (read.lookup?.found) return read;
+  if (!stacks.knows(source)) source.requestSymbols();
+  await source.requestSamples(selection.selected, signal);
+  return read;
+}
+
+/**
+ * Decodes the stack traces of a small dataset, unless its result is cached. This comes before
+ * duplicates are dropped, so that the profiles of a corrupt dataset don't hide their intact copies.
+ */
+export async function decodeStacks(
+  source: DatasetSource,
+  read: SelectedRows,
+  plan: ReadPlan,
+  signal: AbortSignal,
+): Promise<SelectedRows> {
+  const { selection } = read;
+  if (selection.selected.length === 0 || !readsSamples(plan.needs) || !plan.stacks.isSmall(source.size))
+    return read;
+  const lookup = "lookup" in read ? read.lookup : await findResult(source, selection, plan, signal);
+  if (lookup?.found) return { ...read, lookup };
+  return { ...read, lookup, pages: await readPages(source, selection, plan.stacks, signal) };
 }
 
 async function selectSingleRows(
@@ -142,9 +163,11 @@ async function selectSingleRows(
   signal: AbortSignal,
 ): Promise<Selection | undefined> {
   const { meta, blockPosition: block } = source;
+  requestRows(source, { request, needs }, { hasMatch: false });
   const stored = await source.series(signal);
   const index = withQueriedProfileNames(stored, request.matchers);
   const matching = selectSeries(index, request.matchers);
+  if (matching.length > 0) requestRows(source, { request, needs }, { hasMatch: true });
   const ranges = deletedRangesOf(stored, meta, request.deletions.get(block) ?? []);
   const loadRows = (): Promise<RowColumns> => readRowColumns(source, { request, needs }, signal);
   const series = ranges ? await visibleSeries(matching, ranges, meta, loadRows) : matching;

@@ -132,9 +132,12 @@ async function attempt(
     memoryBytes: selectionBytes(source, plan),
     start: () => ({ source, position, read: handled(readRows(source, plan, signal)), isDecoded: false }),
   }));
-  let usesDebugFiles = false;
-  for await (const started of fetcher.inTurns(works, () => slicer.yieldIfDue())) {
+  const pause = async (): Promise<void> => {
     await slicer.yieldIfDue();
+    throwIfAborted(signal);
+  };
+  let usesDebugFiles = false;
+  for await (const started of fetcher.inTurns(works, pause)) {
     for (const next of started.slice(0, usesDebugFiles ? CONCURRENT_SYMBOLIZATIONS : 1)) {
       if (next.isDecoded) continue;
       next.isDecoded = true;
@@ -143,8 +146,7 @@ async function attempt(
     const { source, position, read } = started[0]!;
     const omit = (error: unknown): undefined => skip(source, error);
     const selected = await read.catch(omit);
-    await slicer.yieldIfDue();
-    throwIfAborted(signal);
+    await pause();
     if (selected) await sums.addRows(position, source, selected, signal).catch(omit);
     usesDebugFiles ||= source.symbolizationKey !== "";
     source.release();

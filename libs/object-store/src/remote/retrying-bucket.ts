@@ -64,8 +64,8 @@ const HEDGE_MS_PER_MIB = 50;
 const WHOLE_OBJECT_BYTES = 256 * MIB;
 
 /**
- * The rate limit for retries and hedged reads (duplicates of a slow read) together. It keeps us from piling
- * extra requests onto a storage service that is already struggling.
+ * The rate limit for retries and hedged reads (duplicates of a slow read) together. It keeps us
+ * from piling extra requests onto a storage service that is already struggling.
  */
 const RETRY_BUDGET = { ratePerSecond: 20, burst: 100 };
 /** Hedging only saves time, so it leaves this much of the budget to the retries of failures. */

@@ -2,8 +2,8 @@
  * Predicts the peak memory of a leaf (one backend's share of a query) from the metadata of its
  * datasets. A short leaf, with little data, takes about as much as all its decoded datasets. A long
  * one sums a dataset at a time, so it takes the largest of them, its running sums, all that it has
- * fetched ahead, and the garbage that accumulates until V8 collects it. The numbers were measured; the metric
- * `pyroscope_task_memory_ratio` shows how accurate they are.
+ * fetched ahead, and the garbage that accumulates until V8 collects it. The numbers were measured;
+ * the metric `pyroscope_task_memory_ratio` shows how accurate they are.
  */
 import { kindOfLevel } from "@hearth/block";
 import { type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";

@@ -20,7 +20,7 @@ const MAX_GAP_BYTES = 64 * 1024;
 const MAX_RANGE_BYTES = 512 * 1024;
 /** The memory of a request without its bytes. Counting it also limits their number. */
 const REQUEST_BYTES = 8 * 1024;
-/** The extents that the metadata names leave the rest of the buffers to those that only rows name. */
+/** The extents that the metadata names take this share of the buffers. Rows name the others. */
 const NAMED_SHARE = 3 / 4;
 /**
  * Once a limit has been reached, we wait until the use has fallen to this share of it. Otherwise,
@@ -111,8 +111,8 @@ export class LeafFetcher implements Disposable {
   }
 
   /**
-   * Requests and starts the works in order, as far ahead as the budget allows. Each turn yields what `start`
-   * returned for all works that have not ended, its own first, and frees its memory afterwards.
+   * Requests and starts the works in order, as far ahead as the budget allows. Each turn yields
+   * the results of `start` for all works that have not ended, its own first.
    *
    * @param pause - is awaited before each step, since a work may compute at once from the cache.
    */
@@ -169,7 +169,7 @@ export class LeafFetcher implements Disposable {
 
   /** Returns the range that has an extent, after growing or adding one if necessary. */
   #rangeFor(extent: Extent, block: RangeReader, reader: DatasetReader): Range {
-    // Any other dataset is being read for one of those, and we don't know for which.
+    // A dataset without a turn is read on behalf of another, so its bytes stay for all of them.
     const turn = this.#turns.get(reader) ?? this.#turn + Math.max(0, this.#turns.size - 1);
     const ranges = listIn(this.#ranges, block);
     let range = ranges.findLast(({ offset, end }) => offset <= extent.offset && extent.end <= end);
@@ -214,7 +214,7 @@ export class LeafFetcher implements Disposable {
 
   async #read(range: Range, extent: Extent, signal: AbortSignal): Promise<Uint8Array> {
     if (!range.bytes) await this.#sending;
-    // The current dataset may exceed the budget by one range, as later ones may have taken all of it.
+    // The current dataset may exceed the budget by one range, as later ones may have taken it.
     const mayExceed = range.firstTurn <= this.#turn && this.#sentBytes <= this.#halfBytes;
     if (mayExceed && this.#waiting.has(range)) this.#send(range);
     const isWhole = sizeOf(range) === sizeOf(extent);

@@ -16,7 +16,7 @@ interface Reading {
   readonly needs: Needs;
 }
 
-/** The memory of a dataset's pending reads, of a decoded row, and of a stored byte of other sections. */
+/** Rough memory sizes: of a dataset's pending reads, a decoded row, and a byte of other sections. */
 const BYTES_PER = { dataset: 8192, row: 80, rawByte: 4 };
 /** Larger samples are requested page by page, so that they need not be in memory together. */
 const MAX_WHOLE_SAMPLES_BYTES = 4 << 20;

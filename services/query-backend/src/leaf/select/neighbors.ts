@@ -15,7 +15,7 @@ import type { LeafRequest } from "../leaf-request.ts";
 import type { Sender } from "../selection.ts";
 import { deletedRangesOf, visibleRows } from "./select-rows.ts";
 
-/** This many datasets are read at once, in case their rows did not fit into the budget for fetching. */
+/** This many datasets are read at once, in case their rows were too large to fetch in advance. */
 const CONCURRENT_READS = 32;
 /** Other work on the thread gets a chance after this many rows. */
 const ROWS_PER_STEP = 8192;

@@ -1,23 +1,27 @@
 /**
- * Rebuilds a lost index from an S3 bucket with latency:
+ * Recovers a metastore on a bucket with the latency and the errors of S3:
  *
- *   npm run bench -- recovery [--blocks 100000] [--services 5] [--latency-ms 30]
+ *   npm run bench -- recovery [--blocks 100000] [--services 5]
+ *   npm run bench -- recovery --letters 30000
  *
- * All blocks are in one shard, which is the worst case for memory. The metastore's peak is compared
+ * The first rebuilds a lost index. All blocks are in one shard, which is the worst case for memory. The metastore's peak is compared
  * with that of a restart with the finished index.
+ *
+ * The second registers the dead letters of three busy writers, which leave 21,600 in an hour.
  */
 import { parseArgs } from "node:util";
 
 import { SegmentSet, kindOfLevel } from "@hearth/block";
 import { seededRandom } from "@hearth/runtime";
-import { S3TestServer } from "@hearth/testing";
 
 import { blockObject } from "../../../services/metastore/test/support/block-objects.ts";
 import { dataset, START_MS, ulidAt } from "../../../services/metastore/test/support/blocks.ts";
 import { runRebuildCommand } from "../../../test/faults/rebuild/rebuild-command.ts";
 import { ServerProcess } from "../../../test/support/server-process.ts";
+import { SlowBucket } from "../../../test/support/slow-bucket.ts";
 import { temporaryFolder } from "../../../test/support/temporary-folder.ts";
 import { cpuSecondsOf, peakMibOf } from "../../support/process-cpu.ts";
+import { measureBacklogs } from "./backlog.ts";
 
 const TENANTS = 10;
 const BLOCK_MS = 40 * 60_000;
@@ -26,21 +30,21 @@ const { values } = parseArgs({
   options: {
     blocks: { type: "string", default: "100000" },
     services: { type: "string", default: "5" },
-    "latency-ms": { type: "string", default: "30" },
+    letters: { type: "string" },
   },
 });
 
-await using s3 = await S3TestServer.start();
-s3.plan = () => ({ delayMs: Number(values["latency-ms"]) });
-fillBucket();
+await using bucket = await SlowBucket.start();
+const { s3 } = bucket;
 const folder = temporaryFolder("recovery");
 try {
-  await measure();
+  await (values.letters ? measureBacklogs(bucket, folder.path, Number(values.letters)) : measure());
 } finally {
   folder.remove();
 }
 
 async function measure(): Promise<void> {
+  fillBucket();
   const flags = [...s3.flags, "-target=metastore", "-memory-limit=2GiB"];
   const options = { dir: folder.path, flags, isTuned: true };
   await using empty = await ServerProcess.launch(options);

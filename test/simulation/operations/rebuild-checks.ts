@@ -31,7 +31,7 @@ export function startRebuildCheck(site: Installation, { seen }: World, expiredBe
     const { compaction: rebuilt, index } = site.server.state;
     for (const [id, sources] of rollups) {
       if (sourcesOf(id) !== sources || sources.split(",").some((one) => site.harmed.has(one))) continue;
-      // A longer rollup that the index had given up may have come back in its place.
+      // Another rollup that the index had given up may have come back in its place.
       const { kind, tenant, minTimeMs } = site.contents.get(id)!.meta;
       if (!rebuilt.rollups.isServed(tenant, rollupPeriodOf(kind, minTimeMs)!))
         throw new Violation("P16", `the rebuild has dropped the valid rollup ${id}`);

@@ -355,7 +355,8 @@ export class Compaction {
     const sources = [...rollupSources(this.#index, tenant, period)];
     const isSame = sources.length === sourceCount && sources.every((source) => this.canRollUp(source));
     if (!this.isRebuilding || !isSame) return "the period may have changed";
-    this.#dropRollups(tenant, period, now, period.kind.periodMs);
+    const { periodMs } = period.kind;
+    this.#dropRollups(tenant, period, now, periodMs);
     this.tombstones.delete(id);
     this.#register(rollup, 0);
     return undefined;
@@ -496,8 +497,8 @@ export class Compaction {
   }
 
   #register(block: NewBlock, stampMs: number): void {
-    this.orphans.forget(block.id);
     this.leftOut.delete(block.id);
+    this.orphans.forget(block.id);
     if (!this.#index.add(block, stampMs)) return;
     const ref = refOf(block);
     this.waiting.add(ref);

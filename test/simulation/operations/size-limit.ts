@@ -70,6 +70,8 @@ class LimitedServer {
         .map(({ id }) => id)
         .join();
     const before = ids();
+    for (const { cause } of this.site.server.state.compaction.tombstones.all())
+      if (cause === "unwanted") this.#world.seen.note("expired block met by a rebuild");
     await this.site.server.stop();
     await this.site.start(SETTINGS, NO_FILES);
     await this.site.rebuild(false);

@@ -14,7 +14,7 @@ import { listBlockObjects, missingBlocks } from "../../bucket/find-objects.ts";
 import { isUnwanted } from "../../planning/removals.ts";
 import { inCommands } from "../command-batches.ts";
 import { dropExpired, finishIndex } from "./finish-index.ts";
-import { type Addition, planShard } from "./plan-shard.ts";
+import { type Addition, planShard, type ShardPlan } from "./plan-shard.ts";
 import { RebuildProgress } from "./rebuild-progress.ts";
 import type { RebuildRun } from "./rebuild-run.ts";
 import { readShard } from "./read-shard.ts";
@@ -65,7 +65,7 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
   for (const [shard, blocks] of differences) {
     const plan = await planFor(blocks);
     // If we fail before the additions, the next attempt finds an index that lacks old profiles.
-    if (plan.departures.length > 0) completeness.trust(run.term, 0);
+    if (takesBlocksOut(plan)) completeness.trust(run.term, 0);
     // In this order, no query finds a profile twice, and no intact object is discarded too early.
     await run.record(plan.departures);
     await register(run, drain(plan.additions));
@@ -90,10 +90,10 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
 }
 
 /**
- * Registers those of a shard's blocks that have an ID from `sinceMs` or later. That is
- * enough for all profiles that arrived since then, because a merged block has the time of its
- * newest source. We see only a part of the shard here, so we remove nothing. The full pass then
- * treats the index like any other older copy, and may choose differently.
+ * Registers those of a shard's blocks that have an ID from `sinceMs` or later. That is enough for
+ * all profiles that arrived since then, because a merged block has the time of its newest source.
+ * We see only a part of the shard here, so we remove nothing. The full pass then treats the index
+ * like any other older copy, and may choose differently.
  */
 async function addRecent(
   run: RebuildRun,
@@ -109,13 +109,17 @@ async function addRecent(
   if (recent.length === 0 || recent.length === differences.length) return;
   const trial = run.trial();
   const plan = await planShard(trial, await readShard(trial, recent), { dropsMissing: false });
-  if (plan.departures.length > 0 || trial.hasUnreadable) return;
+  if (takesBlocksOut(plan) || trial.hasUnreadable) return;
   await register(run, plan.additions);
   await run.record(plan.discards.filter((decision) => "cause" in decision && decision.cause === "partial"));
   await progress.update(
     shard,
     differences.filter((block) => !isRecent(block)),
   );
+}
+
+function takesBlocksOut({ departures }: ShardPlan): boolean {
+  return departures.some(({ type }) => type !== "leave-out");
 }
 
 /**

@@ -40,13 +40,14 @@ export class RebuildProgress {
   }
 
   *#arrivalsOfNew(blocks: readonly BlockRef[]): Stepwise<TimeSpan | undefined> {
-    const { index } = this.#run.deps.state();
+    const { compaction, index } = this.#run.deps.state();
     let span: TimeSpan | undefined;
     for (const block of blocks) {
       yield;
       const newAfterMs = this.#newAfterMs[block.kind.type === "segment" ? "segment" : "merged"];
-      if (ulidTimeMs(block.id) >= newAfterMs && !index.has(block.id))
-        span = joinSpans(span, arrivalsOf([block]));
+      // Queries already warn about a block that was left out.
+      const isNew = !index.has(block.id) && !compaction.leftOut.get(block.id);
+      if (isNew && ulidTimeMs(block.id) >= newAfterMs) span = joinSpans(span, arrivalsOf([block]));
     }
     return span;
   }

@@ -49,7 +49,7 @@ export interface DeadLetterDeps {
 /** This many letters are read and then registered together, and so many batches are under way. */
 const BATCH = 64;
 const CONCURRENT_BATCHES = 8;
-/** The most letters that one pass registers, and the most that it deletes. They take 20 MB. */
+/** One pass registers at most this many letters, and deletes as many, which bounds its memory. */
 const MAX_LETTERS = 50_000;
 
 interface Letter {
@@ -274,10 +274,9 @@ async function isListed({ objectStore }: DeadLetterDeps, key: string, signal: Ab
 }
 
 /**
- * Sets aside a dead letter that the metastore rejected, so that an operator can inspect it.
- * Queries warn about its segment as about one that a rebuild has left out. We copy
- * the letter before deleting the original, so a crash between the two steps just causes the move to
- * be repeated.
+ * Sets aside a dead letter that the metastore rejected, so that an operator can inspect it. Queries
+ * warn about its segment as about one that a rebuild has left out. We copy the letter before
+ * deleting the original, so a crash between the two steps just causes the move to be repeated.
  */
 async function putAside(
   { objectStore, metrics, logger, proposer }: DeadLetterDeps,

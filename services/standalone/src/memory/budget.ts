@@ -5,6 +5,7 @@
  */
 import { buildCatalog, targetsOf, type Target } from "@hearth/config";
 import { invariant } from "@hearth/errors";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { isScraping } from "@hearth/scraper/config";
 import { type WorkClass, type MemoryPoolSettings, type ThreadHeap, THRESHOLDS } from "@hearth/worker-pool";
 import { schemas, type HearthSettings } from "../settings.ts";
@@ -205,8 +206,16 @@ export function planBudget(
     counts.push(["scrape.max-targets", Math.min(most, given.scrape.maxTargets)]);
   }
 
-  if (given.storage.backend === "filesystem" && !givenFlags.has("segment-writer.uploads-per-hour"))
-    counts.push(["segment-writer.uploads-per-hour", LOCAL_UPLOADS_PER_HOUR]);
+  if (!givenFlags.has("segment-writer.uploads-per-hour")) {
+    const { uploadsPerHour, segmentDurationMs } = given.segmentWriter;
+    const usual = given.storage.backend === "filesystem" ? LOCAL_UPLOADS_PER_HOUR : uploadsPerHour;
+    // With a budget for every segment, none waits longer than the duration that the user chose.
+    const needed = givenFlags.has("segment-writer.segment-duration")
+      ? Math.ceil(HOUR_MS / segmentDurationMs)
+      : 0;
+    const count = Math.max(usual, needed);
+    if (count !== uploadsPerHour) counts.push(["segment-writer.uploads-per-hour", count]);
+  }
 
   const isTight = limits.memoryBytes < TIGHT_BYTES;
   const threadHeap = {

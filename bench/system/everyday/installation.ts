@@ -1,5 +1,7 @@
+import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 
 import { Cluster } from "../../../test/faults/cluster/cluster.ts";
 import type { Component } from "../../../test/faults/durability/components.ts";
@@ -26,6 +28,9 @@ export async function startInstallation(
   { writerCount, checkout, flags }: SlowBucketOptions,
   firstTuning: Tuning,
 ): Promise<Installation> {
+  const build = join(checkout, "scripts", "start.mjs");
+  // Otherwise, every process would bundle a changed checkout for itself.
+  await promisify(execFile)(process.execPath, [build, "--version"]);
   let tuning = firstTuning;
   function optionsOf(client: string): { build: string; flags: string[] } {
     const file = join(dir, `${client}.yaml`);
@@ -37,7 +42,7 @@ export async function startInstallation(
       "-compaction-worker.start-delay=0s",
     ];
     return {
-      build: join(checkout, "scripts", "start.mjs"),
+      build,
       flags: [
         ...common,
         ...bucket.flagsFor(client),

@@ -44,6 +44,9 @@
  *   load      the monthly bill for requests, and the acknowledgements, over --alone seconds
  *   queries   the round trips in a row, requests and bytes of each question, with empty caches
  *
+ * Checks for regressions run every five minutes, so give --alone 300 for the exact bill under load.
+ * Round trips are overstated on a machine so busy that the work between two reads takes 300 ms.
+ *
  *   --parts rest,load,queries
  *   --ask PATTERN        Asks only the questions whose titles match.
  *   --writers 2          The number of segment writers. With 0, a single process runs.

@@ -30,3 +30,10 @@ it.each([
 ])("breaks no rule if $name", async ({ seed }) => {
   await expect(operate(new World(seed, drawSwarm(seed)), false)).resolves.toBeUndefined();
 });
+
+it.each([
+  { seed: 1043, name: "a corrupt block from a wrong clock is newer than a dead letter" },
+  { seed: 1096, name: "a missing block of sums begins after its first source" },
+])("breaks no rule, with the outages that its seed draws, if $name", async ({ seed }) => {
+  await expect(operate(new World(seed, drawSwarm(seed)))).resolves.toBeUndefined();
+});

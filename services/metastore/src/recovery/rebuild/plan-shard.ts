@@ -1,5 +1,6 @@
 import { blockObjectKey } from "@hearth/object-store";
 import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
+import { HOUR_MS } from "@hearth/runtime/time-units";
 import { type BlockRef, refOf } from "../../block-index/block-ref.ts";
 import type { TombstoneCause } from "../../block-index/tombstone-records.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
@@ -299,9 +300,11 @@ class ShardPlanner {
     const { times } = block;
     // A segment that is barred for only some tenants is not left out, so only the faulty block
     // causes a warning. That reaches only queries of its time, to which its sources belong.
-    const sharesTime = ({ id }: BlockRef): boolean => {
+    const sharesTime = ({ id, kind }: BlockRef): boolean => {
       const { minTimeMs, maxTimeMs } = this.#state.index.summary(id)!;
-      return !times || (times.minTimeMs <= maxTimeMs && times.maxTimeMs >= minTimeMs);
+      // A summed row has the time of its last profile, and covers up to an hour.
+      const startMs = minTimeMs - (kind.type === "downsampled" ? HOUR_MS : 0);
+      return !times || (times.minTimeMs <= maxTimeMs && times.maxTimeMs >= startMs);
     };
     const faulty =
       this.#unread.get(tenant)?.filter((other) => mayOverlap(block, other) && sharesTime(other)) ?? [];

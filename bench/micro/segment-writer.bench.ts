@@ -49,7 +49,7 @@ export function register(): void {
   );
 }
 
-const flushSettings = { segmentDurationMs: 500, uploadsPerHour: 2400, maxSegmentBytes: 8 << 20 };
+const flushSettings = { segmentDurationMs: 500, uploadsPerHour: 3600, maxSegmentBytes: 8 << 20 };
 const busyShard = {
   openedAtMs: 10_000,
   bufferedBytes: 1,

@@ -13,11 +13,11 @@ export const segmentWriterSettings = defineSettings(
       min: "1ms",
       max: "1m",
       category: "basic",
-      doc: "A busy shard writes at least one segment per duration, and more within -segment-writer.uploads-per-hour. Beyond that budget, a segment with fewer than 10 profiles waits up to three times as long.",
+      doc: "A busy shard writes at least one segment per duration, and more within -segment-writer.uploads-per-hour. Beyond that budget, a segment with fewer than 10 profiles waits up to twice as long.",
     }),
     uploadsPerHour: setting.int({
       flag: "segment-writer.uploads-per-hour",
-      default: 2400,
+      default: 3600,
       min: 0,
       category: "basic",
       doc: "A writer flushes segments early, which shortens the wait of pushes, as long as it stores fewer segments per hour than this. Each segment is one PUT request. With the filesystem backend, where requests are free, the default is 14400. If -segment-writer.segment-duration is set, the default is at least one upload per duration. 0: never flush early, and never later than -segment-writer.segment-duration.",

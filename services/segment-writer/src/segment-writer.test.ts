@@ -97,7 +97,7 @@ describe("SegmentWriter", () => {
 
   it.each([
     { name: "lone pushes are stored at once", gapMs: 2000, segments: 30, longestMs: 10 },
-    { name: "a trickle stays within the budget", gapMs: 500, segments: 40, longestMs: 1500 },
+    { name: "a trickle stays within the budget", gapMs: 500, segments: 60, longestMs: 1000 },
     { name: "a light load shares segments", gapMs: 200, segments: 60, longestMs: 1000 },
     { name: "a heavy load keeps to the segment duration", gapMs: 40, segments: 120, longestMs: 500 },
     { name: "a local disk's budget delays nothing", gapMs: 500, segments: 120, longestMs: 10, isLocal: true },

@@ -9,7 +9,7 @@
  * - A busy shard flushes as often as the writer's budget of uploads allows (`FlushBudget`), and
  *   at least once per segment duration. A full segment is flushed at once.
  * - A segment with few profiles is not worth an upload beyond the budget, so it stays open for up
- *   to three segment durations. The fewer it has, the longer it waits.
+ *   to two segment durations. The fewer it has, the longer it waits.
  * - A push that is large enough to justify a segment of its own only waits for the linger.
  * - While the shard's previous segment is still being built (encoded as a block in a worker thread,
  *   before its upload), the open segment keeps growing, because building is the bottleneck in a
@@ -34,7 +34,7 @@ export const LINGER_MS = 10;
 /** A segment with this many batches is worth an upload after one segment duration. */
 const BUSY_BATCHES = 10;
 /** A segment with fewer batches waits at most this many segment durations. */
-const MAX_LIGHT_WAITS = 3;
+const MAX_LIGHT_WAITS = 2;
 
 export interface FlushSettings {
   readonly segmentDurationMs: number;

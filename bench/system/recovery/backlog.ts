@@ -20,10 +20,10 @@ const random = seededRandom(1);
 export async function measureBacklogs(bucket: SlowBucket, dir: string, count: number): Promise<void> {
   const options = { dir, flags: [...bucket.s3.flags, "-target=metastore"], isTuned: true };
   await using cutOff = await ServerProcess.start(options);
-  storeSegments(bucket, count);
+  storeSegments(bucket, count, Math.ceil(count / SHARDS) * SEGMENT_MS);
   console.log(`after a partition: ${await catchUp(bucket, cutOff, count, count)}`);
   await cutOff.kill("SIGTERM");
-  storeSegments(bucket, count);
+  storeSegments(bucket, count, 0);
   await using restarted = await ServerProcess.launch(options);
   console.log(`after a restart: ${await catchUp(bucket, restarted, count, 2 * count)}`);
 }
@@ -51,10 +51,11 @@ async function catchUp(
   return `${count} segments in ${seconds.toFixed(1)} s, ${Math.round(count / seconds)} a second, ${requests.length} requests`;
 }
 
-function storeSegments({ s3 }: SlowBucket, count: number): void {
+/** Stores the segments and dead letters of an outage that ended `agoMs` ago. */
+function storeSegments({ s3 }: SlowBucket, count: number, agoMs: number): void {
   const modified = new Date();
   for (let number = 0; number < count; number++) {
-    const maxTimeMs = modified.getTime() - Math.floor(number / SHARDS) * SEGMENT_MS;
+    const maxTimeMs = modified.getTime() - agoMs - Math.floor(number / SHARDS) * SEGMENT_MS;
     const times = { minTimeMs: maxTimeMs - 10_000, maxTimeMs };
     const datasets = Array.from({ length: SERVICES }, (_, at) =>
       dataset({ ...times, service: `service-${at}`, offset: 400 * at }),

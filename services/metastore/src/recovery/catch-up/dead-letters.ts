@@ -46,9 +46,12 @@ export interface DeadLetterDeps {
   readonly random: Random;
 }
 
-/** This many letters are read and then registered together, and so many batches are under way. */
+/**
+ * This many letters are read and then registered together. A batch waits for its slowest read, so
+ * it takes many batches to keep all requests busy.
+ */
 const BATCH = 64;
-const CONCURRENT_BATCHES = 8;
+const CONCURRENT_BATCHES = 16;
 /** One pass registers at most this many letters, and deletes as many, which bounds its memory. */
 const MAX_LETTERS = 50_000;
 
@@ -110,7 +113,7 @@ export class DeadLetters {
     );
     try {
       await Array.fromAsync(
-        mapAhead(batches, CONCURRENT_BATCHES, (batch) => this.#register(batch, settle, signal)),
+        mapUnordered(batches, CONCURRENT_BATCHES, (batch) => this.#register(batch, settle, signal)),
       );
     } finally {
       this.#deleteInBackground(registered);

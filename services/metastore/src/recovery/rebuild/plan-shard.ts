@@ -1,6 +1,5 @@
 import { blockObjectKey } from "@hearth/object-store";
 import { mapAhead, type Stepwise, ulidTimeMs } from "@hearth/runtime";
-import { HOUR_MS } from "@hearth/runtime/time-units";
 import { type BlockRef, refOf } from "../../block-index/block-ref.ts";
 import type { TombstoneCause } from "../../block-index/tombstone-records.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
@@ -302,8 +301,8 @@ class ShardPlanner {
     // causes a warning. That reaches only queries of its time, to which its sources belong.
     const sharesTime = ({ id, kind }: BlockRef): boolean => {
       const { minTimeMs, maxTimeMs } = this.#state.index.summary(id)!;
-      // A summed row has the time of its last profile, and covers up to an hour.
-      const startMs = minTimeMs - (kind.type === "downsampled" ? HOUR_MS : 0);
+      // A summed row has the time of its last profile, so its sources can be earlier.
+      const startMs = minTimeMs - (kind.type === "downsampled" ? kind.resolutionMs : 0);
       return !times || (times.minTimeMs <= maxTimeMs && times.maxTimeMs >= startMs);
     };
     const faulty =

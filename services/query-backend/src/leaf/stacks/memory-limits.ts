@@ -24,7 +24,7 @@ export interface MemoryLimits {
 /** A node takes about 80 bytes while it is worked on, in a table, with sums and with totals. */
 const NODE_BYTES = 80;
 /** Summing this much takes far longer than a round trip, so more would gain little. */
-const MAX_FETCH_BYTES = 64 * 2 ** 20;
+const MAX_FETCH_BYTES = 128 * 2 ** 20;
 
 export function memoryLimitsOf(workingBytes = DEFAULT_WORKING_BYTES): MemoryLimits {
   const maxNodes = Math.ceil(workingBytes / NODE_BYTES);

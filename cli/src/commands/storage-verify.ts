@@ -48,7 +48,7 @@ export const run = settingsCommand({
     "# The bucket of the server that runs on this machine",
     "storage verify",
     "storage verify -rate-limit=10MiB --json",
-    "storage verify -tenant=acme -from=2026-03-01T00:00:00Z -to=2026-04-01T00:00:00Z",
+    "storage verify -tenant=acme -from=2026-03-01T00:00:00Z",
   ],
   notes: [
     "Exit codes: 0 all blocks are intact, 2 invalid settings, 3 some are corrupt, missing or unreadable.",

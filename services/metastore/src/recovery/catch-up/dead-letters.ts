@@ -17,7 +17,7 @@ import {
   blockKeyOfLetter,
   type ObjectInfo,
 } from "@hearth/object-store";
-import { type Clock, mapAhead, mapUnordered, type Random, Semaphore, type TaskGroup } from "@hearth/runtime";
+import { type Clock, mapUnordered, type Random, Semaphore, type TaskGroup } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { BlockRegistry } from "../../leader/proposals/block-registry.ts";
 import type { CommandProposer } from "../../leader/proposals/command-proposer.ts";
@@ -179,9 +179,15 @@ export class DeadLetters {
     await this.#forEach(rejected, conclude, signal);
   }
 
-  /** Works on all items at once, within the limit of requests that all batches share. */
-  #forEach<T, U>(items: readonly T[], work: (item: T) => Promise<U>, signal: AbortSignal): Promise<U[]> {
-    return Array.fromAsync(mapAhead(items, BATCH, (item) => this.#requests.run(() => work(item), signal)));
+  /** Queues all items in one step, so that the batches get their requests one after another. */
+  async #forEach<T, U>(
+    items: readonly T[],
+    work: (item: T) => Promise<U>,
+    signal: AbortSignal,
+  ): Promise<U[]> {
+    const results = items.map((item) => this.#requests.run(() => work(item), signal));
+    await Promise.allSettled(results);
+    return Promise.all(results);
   }
 
   /** Does nothing while earlier letters are being deleted. A later listing finds these again. */

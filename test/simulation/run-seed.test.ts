@@ -34,6 +34,7 @@ it.each([
 it.each([
   { seed: 1043, name: "a corrupt block from a wrong clock is newer than a dead letter" },
   { seed: 1096, name: "a missing block of sums begins after its first source" },
+  { seed: 2063, name: "a missing block of an older index bars one of the last two hours" },
 ])("breaks no rule, with the outages that its seed draws, if $name", async ({ seed }) => {
   await expect(operate(new World(seed, drawSwarm(seed)))).resolves.toBeUndefined();
 });

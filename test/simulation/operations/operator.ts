@@ -204,10 +204,7 @@ class Operator {
       tenant,
       matchers: matchers.map(conditionToWire),
     });
-    this.#book.deleted(
-      { number: 0, tenant, matchers, startMs: 0, endMs: clock.trueMs + 1 },
-      clock.aheadMs > 0,
-    );
+    this.#book.deleted({ number: 0, tenant, matchers, startMs: 0, endMs: clock.trueMs + 1 }, clock.aheadMs);
     await this.#checkVisible();
   }
 

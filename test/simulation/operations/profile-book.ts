@@ -24,7 +24,7 @@ interface Entry extends Arrival {
   /** Whether a wrong clock gave the profile its time. */
   readonly isMisdated: boolean;
   /** `either` if a deletion may or may not apply, for example because its record was lost. */
-  fate: "kept" | "deleted" | "either";
+  fate: "kept" | "deleting" | "deleted" | "either";
 }
 
 /** Knows what must become of each acknowledged profile. It uses only the true time. */
@@ -60,11 +60,16 @@ export class ProfileBook {
     this.#entries.push({ ...arrival, isMisdated, fate: mayBeDeleted ? "either" : "kept" });
   }
 
-  /** @param deletion - its end is the true time of the request. */
-  deleted(deletion: DataDeletion, isMisdated: boolean): void {
+  /**
+   * @param deletion - its end is the true time of the request.
+   * @param aheadMs - the error of the server's clock.
+   */
+  deleted(deletion: DataDeletion, aheadMs: number): void {
     this.version++;
-    this.#deletions.push({ ...deletion, isMisdated });
+    this.#deletions.push({ ...deletion, isMisdated: aheadMs > 0 });
     for (const entry of this.#entries) {
+      // With a clock that is behind, the range reaches only the profiles that the index still has.
+      if (aheadMs < 0 && entry.fate === "either") continue;
       if (entry.tenant === deletion.tenant && isCovered(entry.row, { ...deletion, endMs: Infinity }))
         entry.fate = entry.isMisdated ? "either" : "deleted";
     }
@@ -75,7 +80,7 @@ export class ProfileBook {
     this.version++;
     for (const entry of this.#entries)
       if (entry.tenant === deletion.tenant && entry.fate === "kept" && isCovered(entry.row, deletion))
-        entry.fate = "either";
+        entry.fate = "deleting";
   }
 
   /** Notes that the deletions so far may have been lost. */

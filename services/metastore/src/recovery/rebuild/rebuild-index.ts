@@ -108,7 +108,10 @@ async function addRecent(
   const recent = differences.filter(isRecent);
   if (recent.length === 0 || recent.length === differences.length) return;
   const trial = run.trial();
-  const plan = await planShard(trial, await readShard(trial, recent), { dropsMissing: false });
+  const content = await readShard(trial, recent);
+  // A faulty block in the index may bar others, until the full pass finds its replacement.
+  if (content.faulty.length > 0) return;
+  const plan = await planShard(trial, content, { dropsMissing: false });
   if (takesBlocksOut(plan) || trial.hasUnreadable) return;
   await register(run, plan.additions);
   await run.record(plan.discards.filter((decision) => "cause" in decision && decision.cause === "partial"));

@@ -6,7 +6,7 @@ import type { RoundReport } from "./crash-rounds.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Component, Components } from "./components.ts";
 import { retryPushes } from "./retry-pushes.ts";
-import { deadLettersIn, leaveOrphan } from "./settled-bucket.ts";
+import { deadLettersIn } from "./settled-bucket.ts";
 import { verify } from "./verify.ts";
 
 /**
@@ -36,11 +36,6 @@ const MAX_STARTUP_MS = 1_200;
  * machine.
  */
 const PROGRESS_WITHIN_MS = 120_000;
-/**
- * How often, in rounds, we plant an orphaned object in the bucket. Crashes do not reliably produce
- * orphans, so we create our own to verify that they get cleaned up.
- */
-const ORPHAN_EVERY = 5;
 const CHECK_EVERY = 3;
 
 /**
@@ -74,7 +69,6 @@ export async function killRound(
     isOver = true;
     await Promise.all(clients);
   }
-  if (round % ORPHAN_EVERY === 1) leaveOrphan(components.stores.bucket);
   const offenses = await retryPushes(components.pushUrl, ledger, random);
   if (round % CHECK_EVERY === 0) offenses.push(...(await checkAll(components, ledger, `round ${round}`)));
   return { offenses, acknowledgedCount: ledger.acknowledgedCount - before, killed: victims };

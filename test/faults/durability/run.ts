@@ -26,7 +26,7 @@ import { checkAll, killRound } from "./kill-rounds.ts";
 import { Ledger } from "./ledger.ts";
 import { Components } from "./components.ts";
 import { durabilityFlags } from "./quick-flags.ts";
-import { checkSettled, leaveOrphan } from "./settled-bucket.ts";
+import { checkSettled } from "./settled-bucket.ts";
 
 const { values } = parseArgs({
   options: {
@@ -73,7 +73,6 @@ async function crashServer(count: number): Promise<void> {
     report(crash.offenses);
     say(`round ${round} of ${count}: ${crash.acknowledgedCount} acknowledged, ${elapsed()}`);
   }
-  leaveOrphan(join(dir, "bucket"));
   report(await settle(dir));
   report(await finalCheck(options, ledger));
   acknowledgedCount += ledger.acknowledgedCount;

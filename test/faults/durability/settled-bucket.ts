@@ -7,6 +7,7 @@ import { blockObjectKey, parseObjectKey } from "@hearth/object-store";
 import { undiciTransport } from "@hearth/rpc";
 import { systemClock, systemRandom, UlidFactory } from "@hearth/runtime";
 
+import { waitUntil } from "../../support/wait-until.ts";
 import { TENANT } from "./client.ts";
 import { ORPHAN_GRACE_MS } from "./quick-flags.ts";
 
@@ -48,6 +49,12 @@ const PENDING_WORK = [
  * @returns a description of each problem found.
  */
 export async function checkSettled(stores: Stores): Promise<string[]> {
+  const hasCaughtUp = async (): Promise<boolean> => {
+    const metrics = await (await fetch(`${stores.metastoreUrl}/metrics`)).text();
+    return /metastore_index_lag_seconds 0$/mu.test(metrics);
+  };
+  await waitUntil(hasCaughtUp, { timeoutMs: SETTLED_WITHIN_MS, what: () => "the index has caught up" });
+  leaveOrphan(stores.bucket);
   const endMs = systemClock.monotonicMs() + SETTLED_WITHIN_MS;
   for (;;) {
     const problems = [...(await pendingWork(stores)), ...(await differences(stores))];
@@ -58,10 +65,10 @@ export async function checkSettled(stores: Stores): Promise<string[]> {
 }
 
 /**
- * Writes an unregistered segment to the bucket, as if a segment writer had crashed right after
- * uploading it.
+ * Writes an unregistered segment to the bucket, because crashes do not reliably leave one for the
+ * sweep. It is not a valid block, so a start of the metastore would take it for lost profiles.
  */
-export function leaveOrphan(bucket: string): void {
+function leaveOrphan(bucket: string): void {
   const id = new UlidFactory({ clock: systemClock, random: systemRandom }).next();
   const path = join(bucket, blockObjectKey({ kind: SEGMENT, tenant: "", shard: 1, id }));
   mkdirSync(dirname(path), { recursive: true });

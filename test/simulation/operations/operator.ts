@@ -20,7 +20,7 @@ import { type IndexFiles, NO_FILES } from "./server.ts";
 import { Installation } from "./installation.ts";
 import { type MetastoreSettings, metastoreSettings } from "../../../services/metastore/src/config.ts";
 import { POD_LABEL, podName, rowAt } from "../rows.ts";
-import { type Periods, ProfileBook } from "./profile-book.ts";
+import { type Arrival, type Periods, ProfileBook } from "./profile-book.ts";
 import { startRebuildCheck } from "./rebuild-checks.ts";
 import type { Sight } from "../seen.ts";
 import type { World } from "../world.ts";
@@ -58,6 +58,7 @@ class Operator {
   #periods: Periods;
   #mistakesMs = 0;
   #rowCount = 0;
+  #latestShownMs = 0;
   /** Whether the clock has been wrong since the first start. */
   #wasNeverRight = false;
 
@@ -89,6 +90,7 @@ class Operator {
     });
     this.#watch = new QueryWatch(world, this.#site, this.#book);
     this.#site.onChange = () => {
+      this.#latestShownMs = Math.max(this.#latestShownMs, this.#site.clock.nowMs());
       try {
         if (!this.#violation) this.#watch.check();
       } catch (error) {
@@ -185,7 +187,8 @@ class Operator {
       .sort();
     const rows = new Map(tenants.map((tenant) => [tenant, [rowAt(timeMs, ++this.#rowCount)]]));
     if (!(await this.#site.push(rows))) throw new Violation("P7", "a push was rejected");
-    if (clock.aheadMs < 0) for (const [row] of rows.values()) this.#watch.backdated.add(row!);
+    if (clock.nowMs() < this.#latestShownMs)
+      for (const [row] of rows.values()) this.#watch.backdated.add(row!);
     for (const [tenant, [row]] of rows)
       this.#book.acknowledged(
         { tenant, row: row!, arrivedMs: clock.trueMs, hasLetter: this.#site.isWriterCutOff },
@@ -205,7 +208,8 @@ class Operator {
       matchers: matchers.map(conditionToWire),
     });
     this.#book.deleted({ number: 0, tenant, matchers, startMs: 0, endMs: clock.trueMs + 1 }, clock.aheadMs);
-    await this.#checkVisible();
+    // A corrupt block that is not repaired yet may bar a segment, of which queries then warn.
+    await this.#checkVisible((arrival) => arrival.hasLetter && this.#site.warnsOfBlock(arrival));
   }
 
   async #compact(): Promise<void> {
@@ -273,6 +277,7 @@ class Operator {
       const copy = anyCopy();
       this.#note("index replaced with an older copy", copy);
       files = this.#indexCopies[copy]!;
+      this.#watch.isOlderCopy = true;
     }
     if (index === "kept" || dice.chance(0.5)) {
       const copy = anyCopy();
@@ -305,6 +310,7 @@ class Operator {
     }
     site.server.commandsLeft = Infinity;
     if (!report || "missing" in report.problemCounts) report = await site.rebuild(true);
+    this.#watch.isOlderCopy = false;
     const problem = report!.problems.find(
       ({ kind, key }) => kind !== "overlapping" && ![...site.harmed].some((id) => key.includes(id)),
     );
@@ -389,15 +395,15 @@ class Operator {
       : undefined;
   }
 
-  async #checkVisible(): Promise<void> {
+  async #checkVisible(mayBeMissing?: (arrival: Arrival) => boolean): Promise<void> {
     const { bucket, server } = this.#site;
     const [missing] = await missingBlocks(bucket, [...server.state.index.blockRefs()], signal);
     if (missing) throw new Violation("P3", `the registered block ${missing.id} has no object`);
-    this.#checkRegistered();
+    this.#checkRegistered(mayBeMissing);
   }
 
-  #checkRegistered(): void {
-    this.#book.checkVisible(this.#site.visibleBlocks(), this.#site.clock.trueMs);
+  #checkRegistered(mayBeMissing?: (arrival: Arrival) => boolean): void {
+    this.#book.checkVisible(this.#site.visibleBlocks(), this.#site.clock.trueMs, mayBeMissing);
   }
 
   #note(sight: Sight, detail: number | "" = ""): void {

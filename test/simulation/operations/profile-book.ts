@@ -110,10 +110,15 @@ export class ProfileBook {
   }
 
   /** Checks that queries find each profile once, and no deleted one (rule P14). */
-  checkVisible(blocks: readonly BlockObject[], trueMs: number): void {
+  checkVisible(
+    blocks: readonly BlockObject[],
+    trueMs: number,
+    mayBeMissing: (arrival: Arrival) => boolean = () => false,
+  ): void {
     const { missing, surplus } = this.compare(blocks, trueMs);
     if (surplus[0]) throw new Violation("P14", `queries find row ${surplus[0].row} too often`);
-    if (missing[0]) throw new Violation("P14", `queries do not find row ${missing[0].row}`);
+    const lost = missing.find((arrival) => !mayBeMissing(arrival));
+    if (lost) throw new Violation("P14", `queries do not find row ${lost.row}`);
     const visible = this.#kinds(blocks);
     for (const { row, fate } of this.#entries)
       if (fate === "kept" && !visible.has(row)) this.#world.seen.note("profiles expired");

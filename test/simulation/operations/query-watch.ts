@@ -18,10 +18,12 @@ export class QueryWatch {
   /** A gap is made of the times in IDs, which mean nothing once a clock has been wrong. */
   hadWrongClock = false;
   /**
-   * The rows that were pushed while the clock was behind. An older copy of the index takes their
-   * segments for failed uploads, until the operator rebuilds it.
+   * The rows that were pushed while the clock was behind a time that it had shown before. An older
+   * copy of the index takes their segments for failed uploads, until the operator rebuilds it.
    */
   readonly backdated = new Set<number>();
+  /** Whether the index is an older copy that the operator has not rebuilt yet. */
+  isOlderCopy = false;
   readonly #world: World;
   readonly #site: Installation;
   readonly #book: ProfileBook;
@@ -49,7 +51,8 @@ export class QueryWatch {
     // A query warns of a block that it cannot read, whatever the metastore says.
     const isSilent = (arrival: Arrival): boolean => !this.#site.warnsOfBlock(arrival);
     const isDue = ({ row, arrivedMs, hasLetter }: Arrival): boolean =>
-      !(hasLetter && clock.trueMs - arrivedMs <= UNNOTICED_MS) && !this.backdated.has(row);
+      !(hasLetter && clock.trueMs - arrivedMs <= UNNOTICED_MS) &&
+      !(this.isOlderCopy && this.backdated.has(row));
     const missing = this.#last.missing.filter(isDue).filter(isSilent);
     for (const { name, gap } of nodes) {
       const wrong = gap ? undefined : (missing[0] ?? this.#last.surplus.find(isSilent));

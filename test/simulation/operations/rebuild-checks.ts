@@ -31,6 +31,8 @@ export function startRebuildCheck(site: Installation, { seen }: World, expiredBe
     const { compaction: rebuilt, index } = site.server.state;
     for (const [id, sources] of rollups) {
       if (sourcesOf(id) !== sources || sources.split(",").some((one) => site.harmed.has(one))) continue;
+      // The records of deletions that a wrong clock has split can put one back into force.
+      if (sources.split(",").some((one) => site.server.state.deletions.affected.has(one))) continue;
       // Another rollup that the index had given up may have come back in its place.
       const { kind, tenant, minTimeMs } = site.contents.get(id)!.meta;
       if (!rebuilt.rollups.isServed(tenant, rollupPeriodOf(kind, minTimeMs)!))

@@ -4,8 +4,8 @@
  *   npm run bench -- recovery [--blocks 100000] [--services 5]
  *   npm run bench -- recovery --letters 30000
  *
- * The first rebuilds a lost index. All blocks are in one shard, which is the worst case for memory. The metastore's peak is compared
- * with that of a restart with the finished index.
+ * The first rebuilds a lost index. All blocks are in one shard, which is the worst case for memory.
+ * The metastore's peak is compared with that of a restart with the finished index.
  *
  * The second registers the dead letters of three busy writers, which leave 21,600 in an hour.
  */

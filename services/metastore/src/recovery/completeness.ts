@@ -85,8 +85,8 @@ export class Completeness {
 
   /**
    * An unregistered merged block from before this time adds no profiles to the index. It is the
-   * output of an unfinished job, for example. The time is 0 unless {@link trust} has said otherwise, because
-   * an earlier leader may have stopped anywhere in a rebuild.
+   * output of an unfinished job, for example. The time is 0 unless {@link trust} has said
+   * otherwise, because an earlier leader may have stopped anywhere in a rebuild.
    */
   get trustedUntilMs(): number {
     return this.#trusted?.term === this.#deps.term() ? this.#trusted.untilMs : 0;
@@ -101,7 +101,7 @@ export class Completeness {
     this.#trusted = { term, untilMs };
   }
 
-  /** Replaces the assumed gap with one that was found `at` some time. `gap` is called for each query. */
+  /** Replaces the assumed gap with one that was found. `gap` is called for each query. */
   noteGap(at: Instant, gap: () => IndexGap): void {
     this.#lease = undefined;
     this.#found = { at, gap };

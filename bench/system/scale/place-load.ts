@@ -96,7 +96,12 @@ function routeAll(
     const rates = new Map<number, number>();
     for (let n = 0; n < count; n++) {
       const fingerprint = hashKey(`${service.name}/${n}`);
-      const { shard } = router.route(service.tenant, { serviceName: service.name, fingerprint, columns });
+      const { shard } = router.route(service.tenant, {
+        serviceName: service.name,
+        fingerprint,
+        minTimeMs: 0,
+        columns,
+      });
       rates.set(shard, (rates.get(shard) ?? 0) + service.seriesCount / count / PUSH_INTERVAL_SECONDS);
     }
     for (const [shard, profilesPerSecond] of rates) shards[shard - 1]!.push({ service, profilesPerSecond });

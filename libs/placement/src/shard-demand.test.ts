@@ -1,17 +1,21 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { loadOf, ShardDemand } from "./shard-demand.ts";
+import { latestShardCount, type ShardSchedule } from "./shard-schedule.ts";
+
+const at = (ms: number) => ({ monotonicMs: ms, unixMs: ms });
+const always = (shardCount: number): ShardSchedule => [{ fromUnixMs: 0, shardCount }];
 
 /** Lets two distributors report each second, and returns the second of each change, by count. */
 function changesOf(seconds: number, loadAt: (second: number) => number, firstCount = 1): number[][] {
   const demand = new ShardDemand();
   const changes: number[][] = [];
-  let shardCount = firstCount;
+  let schedule = always(firstCount);
   for (let report = 0; report < 2 * seconds; report++) {
     const second = report >> 1;
-    const next = demand.report({ shardCount, load: loadAt(second) / 2 }, 500 * report);
-    if (next !== shardCount) changes.push([next, second]);
-    shardCount = next;
+    const next = demand.report({ schedule, load: loadAt(second) / 2 }, at(500 * report));
+    if (latestShardCount(next) !== latestShardCount(schedule)) changes.push([latestShardCount(next), second]);
+    schedule = next;
   }
   return changes;
 }
@@ -52,7 +56,14 @@ describe("ShardDemand", () => {
 
   it("forgets its own count if another node has been the leader since", () => {
     const demand = new ShardDemand();
-    demand.report({ shardCount: 8, load: 0 }, 0);
-    expect(demand.report({ shardCount: 2, load: 0 }, 60_000)).toBe(2);
+    demand.report({ schedule: always(8), load: 0 }, at(0));
+    expect(demand.report({ schedule: always(2), load: 0 }, at(60_000))).toEqual(always(2));
+  });
+
+  it("takes over the history of changes, even if a new distributor reports first", () => {
+    const schedule = [...always(4), { fromUnixMs: 500_000, shardCount: 2 }];
+    const demand = new ShardDemand();
+    demand.report({ schedule: [], load: 0 }, at(600_000));
+    expect(demand.report({ schedule, load: 0 }, at(600_500))).toEqual(schedule);
   });
 });

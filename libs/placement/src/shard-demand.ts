@@ -3,10 +3,11 @@
  * bills each of them, however small it is. So the number follows the load of all distributors, and
  * not the number of segment writers.
  *
- * Every change moves series to other shards, where compaction cannot match a retried push with its
- * first attempt. To keep changes rare, the number is a power of two. It grows at once, but only
- * shrinks when half of the remaining capacity has been enough for a while.
+ * Every change moves series to other shards, so that they are in more blocks. To keep changes rare,
+ * the number is a power of two. It grows at once, but only shrinks when half of the remaining
+ * capacity has been enough for a while.
  */
+import { latestShardCount, type ShardSchedule, withShardCount } from "./shard-schedule.ts";
 
 /**
  * The load of a shard, in profiles per second. Half of it still gives a segment the ten profiles
@@ -20,7 +21,7 @@ const AVERAGING_MS = 20_000;
 const SHRINK_AFTER_MS = 120_000;
 /** After this long without reports, another node has probably been the leader. */
 const OUTDATED_MS = 10_000;
-/** Within this time, every distributor has told a new leader how many shards it uses. */
+/** Within this time, every distributor has told a new leader which schedule it uses. */
 const ADOPTING_MS = 5_000;
 const MAX_SHARDS = 2 ** 16;
 
@@ -29,39 +30,47 @@ export function loadOf(sizeBytes: number): number {
   return Math.max(1, sizeBytes / PROFILE_BYTES);
 }
 
-/** All times passed to this class must come from a monotonic clock. */
+/** A distributor's schedule, and its load since its last report. */
+export interface LoadReport {
+  readonly schedule: ShardSchedule;
+  readonly load: number;
+}
+
+/** The load is measured on the monotonic clock. Only the schedule's times come from the other. */
 export class ShardDemand {
-  #shardCount = 1;
+  #schedule: ShardSchedule = [];
   #loadPerSecond = 0;
   #reportedMs = -Infinity;
   #startMs = -Infinity;
   /** The last time at which fewer shards would not have been enough. */
   #neededMs = -Infinity;
 
-  /**
-   * Takes a distributor's report of the shards that it uses, and of its load since its last report.
-   *
-   * @returns the number of shards to use, which may exceed that of the writers.
-   */
-  report({ shardCount, load }: { shardCount: number; load: number }, nowMs: number): number {
-    if (nowMs - this.#reportedMs > OUTDATED_MS) {
-      this.#startMs = nowMs;
-      this.#shardCount = 1;
+  /** Returns the schedule to use, whose numbers of shards may exceed that of the writers. */
+  report(
+    { schedule, load }: LoadReport,
+    { monotonicMs, unixMs }: { monotonicMs: number; unixMs: number },
+  ): ShardSchedule {
+    if (monotonicMs - this.#reportedMs > OUTDATED_MS) {
+      this.#startMs = monotonicMs;
+      this.#schedule = [];
     }
-    const kept = Math.exp((this.#reportedMs - nowMs) / AVERAGING_MS);
+    const kept = Math.exp((this.#reportedMs - monotonicMs) / AVERAGING_MS);
     this.#loadPerSecond = kept * this.#loadPerSecond + load / (AVERAGING_MS / 1000);
-    this.#reportedMs = nowMs;
-    const isAdopting = nowMs - this.#startMs <= ADOPTING_MS;
-    this.#shardCount = Math.max(
-      this.#shardCount,
-      shardsFor(this.#loadPerSecond),
-      isAdopting ? shardCount : 1,
-    );
+    this.#reportedMs = monotonicMs;
+    const isAdopting = monotonicMs - this.#startMs <= ADOPTING_MS;
+    if (isAdopting && lastChangeMs(schedule) > lastChangeMs(this.#schedule)) this.#schedule = schedule;
+
+    let shardCount = Math.max(latestShardCount(this.#schedule), shardsFor(this.#loadPerSecond));
     const generousCount = shardsFor(2 * this.#loadPerSecond);
-    if (isAdopting || generousCount >= this.#shardCount) this.#neededMs = nowMs;
-    else if (nowMs - this.#neededMs >= SHRINK_AFTER_MS) this.#shardCount = generousCount;
-    return this.#shardCount;
+    if (isAdopting || generousCount >= shardCount) this.#neededMs = monotonicMs;
+    else if (monotonicMs - this.#neededMs >= SHRINK_AFTER_MS) shardCount = generousCount;
+    this.#schedule = withShardCount(this.#schedule, shardCount, unixMs);
+    return this.#schedule;
   }
+}
+
+function lastChangeMs(schedule: ShardSchedule): number {
+  return schedule.at(-1)?.fromUnixMs ?? -Infinity;
 }
 
 function shardsFor(loadPerSecond: number): number {

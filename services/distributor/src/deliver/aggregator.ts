@@ -154,7 +154,8 @@ export class Aggregator implements AsyncDisposable {
       const first = batches[0]!;
       const parts = batches.map(({ columns }) => columns);
       const columns = parts.length === 1 ? first.columns : await preparer.sumProfiles(parts, timeout.signal);
-      const sum = { serviceName: first.serviceName, fingerprint: first.fingerprint, columns };
+      const { serviceName, fingerprint, minTimeMs } = first;
+      const sum = { serviceName, fingerprint, minTimeMs, columns };
       const [outcome] = await sender.send(tenant, [sum], { ...limits, asyncIngest: false }, timeout.signal);
       return outcome;
     } catch (error) {
@@ -200,12 +201,13 @@ export function keyedBatches(
 ): KeyedBatch[] {
   const windowMs = Math.max(aggregationWindowMs, aggregationPeriodMs);
   const sorted = sortLabels(labels.filter(({ name }) => name !== SESSION_LABEL));
-  return batches.map(({ serviceName, fingerprint, columns }) => {
+  return batches.map(({ serviceName, fingerprint, minTimeMs, columns }) => {
     const { timeMs = 0, profileId } = readColumnsHeader(columns);
     const window = Math.floor(timeMs / windowMs);
     return {
       serviceName,
       fingerprint,
+      minTimeMs,
       columns,
       key: JSON.stringify([tenant, serviceName, counts.profileName, window, seriesKey(sorted)]),
       id: `${Buffer.from(profileId).toString("hex")} ${serviceName}`,

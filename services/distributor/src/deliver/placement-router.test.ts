@@ -30,6 +30,7 @@ const TENANT = "acme";
 const batches = Array.from({ length: 64 }, (_, index) => ({
   serviceName: "api",
   fingerprint: BigInt(index),
+  minTimeMs: 1,
   columns: columnsWithId(index * 4),
 }));
 
@@ -61,7 +62,7 @@ describe("PlacementRouter", () => {
   it("gives a service its configured shards even if the cluster's load needs only one", () => {
     const writers = cluster(8);
     const router = routerOver(() => writers, { placementMinDatasetShards: 3 });
-    router.setShardCount(1);
+    router.setSchedule([], 0);
     expect(new Set(batches.map((batch) => router.route(TENANT, batch).shard))).toEqual(new Set([1, 2, 3]));
   });
 
@@ -110,12 +111,13 @@ describe("PlacementRouter", () => {
 
 describe("distributors that follow the metastore", () => {
   /** Runs two distributors for a minute, and returns how each then places 100 services. */
-  async function placeAfter(perSecond: number, { isLeaderUp = true, savesUploads = true } = {}) {
+  async function placeAfter(perSecond: number, { isLeaderUp = true, savesUploads = true, ageMs = 0 } = {}) {
     const clock = new ManualClock();
     const leader = new ShardDemand();
     const poll: RulePollingDeps["poll"] = async (current) => {
       if (!isLeaderUp) throw new Error("down");
-      return { rules: [], shardCount: leader.report(current, clock.monotonicMs()) };
+      const now = { monotonicMs: clock.monotonicMs(), unixMs: clock.nowMs() };
+      return { rules: [], schedule: leader.report(current, now) };
     };
     const writers = cluster(6);
     const routers = [routerOver(() => writers), routerOver(() => writers)];
@@ -125,7 +127,11 @@ describe("distributors that follow the metastore", () => {
       return followRulesUntil(deps, 15_000, stop.signal).catch(() => {});
     });
     const route = (router: PlacementRouter, i: number) =>
-      router.route(`tenant-${i % 7}`, { ...batches[0]!, serviceName: `service-${i}` });
+      router.route(`tenant-${i % 7}`, {
+        ...batches[0]!,
+        serviceName: `service-${i}`,
+        minTimeMs: clock.nowMs() - ageMs,
+      });
     for (let second = 0; second < 60; second++) {
       for (let i = 0; i < perSecond; i++) route(routers[0]!, i);
       await clock.advance(1000);
@@ -146,6 +152,15 @@ describe("distributors that follow the metastore", () => {
     expect(new Set(busy.map(({ writers }) => new Set(writers).size))).toEqual(new Set([6]));
     expect(idle).toEqual(busy);
   });
+
+  it.each([{ isLeaderUp: true }, { isLeaderUp: false }])(
+    "keep a retried push in its shard when a burst has added shards (%o)",
+    async (options) => {
+      const light = await placeAfter(5, { ...options, ageMs: 60_000 });
+      const heavy = await placeAfter(300, { ...options, ageMs: 60_000 });
+      expect(heavy.flat().map(({ shard }) => shard)).toEqual(light.flat().map(({ shard }) => shard));
+    },
+  );
 
   it.each([
     { perSecond: 5, want: 1 },

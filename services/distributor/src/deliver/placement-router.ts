@@ -1,13 +1,17 @@
 import type { LimitsSource, TenantLimits } from "@hearth/limits";
 import {
   hashKey,
+  latestShardCount,
   loadOf,
   place,
+  shardCountAt,
   ShardDemand,
   slotTable,
+  withShardCount,
   type AdaptationLimits,
   type PlacementPolicy,
   type PlacementRule,
+  type ShardSchedule,
   type SlotTable,
 } from "@hearth/placement";
 import { profileIdsIn } from "@hearth/profile";
@@ -28,7 +32,7 @@ export class PlacementRouter implements Router {
   readonly #knownWriters: () => readonly KnownWriter[];
   readonly #limits: LimitsSource;
   #rules: ReadonlyMap<string, PlacementRule> = new Map();
-  #shardCount = Infinity;
+  #shardCountAt: (timeMs: number) => number = () => Infinity;
   #load = 0;
   #writers: readonly KnownWriter[] = [];
   #slots: SlotTable = slotTable([]);
@@ -51,8 +55,8 @@ export class PlacementRouter implements Router {
   }
 
   /** Limits the number of shards, so that a light load shares few segments. */
-  setShardCount(shardCount: number): void {
-    this.#shardCount = shardCount;
+  setSchedule(schedule: ShardSchedule, nowUnixMs: number): void {
+    this.#shardCountAt = (timeMs) => shardCountAt(schedule, timeMs, nowUnixMs);
   }
 
   /** Returns the load that was routed since the last call. */
@@ -62,7 +66,7 @@ export class PlacementRouter implements Router {
     return load;
   }
 
-  route(tenant: string, { serviceName, fingerprint, hasGauges, columns }: Batch): ShardWriters {
+  route(tenant: string, { serviceName, fingerprint, minTimeMs, hasGauges, columns }: Batch): ShardWriters {
     this.#updateSlots(this.#knownWriters());
     if (this.#slots.slotCount === 0) {
       throw unavailable("no segment writer is known");
@@ -77,7 +81,7 @@ export class PlacementRouter implements Router {
       policy,
       {
         slotCount: this.#slots.slotCount,
-        shardCount: this.#shardCount,
+        shardCount: this.#shardCountAt(minTimeMs),
         randomUnit,
         maxSlots: MAX_CANDIDATES,
       },
@@ -145,17 +149,14 @@ function profileIdFraction(columns: Uint8Array): number {
 
 interface Rules {
   readonly rules: PlacementRule[];
-  readonly shardCount: number;
+  readonly schedule: ShardSchedule;
 }
 
-/**
- * Distributors poll at least this often. A sudden load then spreads within seconds, and they only
- * disagree for a moment about the shard of a retried push.
- */
+/** Distributors poll at least this often, so that they know each change before it applies. */
 const MAX_POLL_INTERVAL_MS = 1000;
 
 export interface RulePollingDeps {
-  readonly router: Pick<PlacementRouter, "setRules" | "setShardCount" | "takeLoad">;
+  readonly router: Pick<PlacementRouter, "setRules" | "setSchedule" | "takeLoad">;
   /** Sends the current placement rules to the metastore's leader, and returns the updated rules. */
   readonly poll: (current: Rules & { readonly load: number }, signal: AbortSignal) => Promise<Rules>;
   /** Whether the bucket bills requests. If not, more shards cost nothing, and pushes wait less. */
@@ -180,22 +181,24 @@ export async function followRulesUntil(
   });
   const { router, clock } = deps;
   const ownDemand = new ShardDemand();
-  let current: Rules = { rules: [], shardCount: 1 };
+  let current: Rules = { rules: [], schedule: [] };
   let hasFailed = false;
   function follow(next: Rules): void {
     current = next;
     router.setRules(next.rules);
-    if (deps.savesUploads) router.setShardCount(next.shardCount);
+    if (deps.savesUploads) router.setSchedule(next.schedule, clock.nowMs());
     ruleCount.set(next.rules.length);
   }
   follow(current);
   for (;;) {
     const load = router.takeLoad();
-    const ownCount = ownDemand.report({ shardCount: 1, load }, clock.monotonicMs());
-    if (hasFailed && ownCount > current.shardCount) follow({ ...current, shardCount: ownCount });
+    const now = { monotonicMs: clock.monotonicMs(), unixMs: clock.nowMs() };
+    const ownCount = latestShardCount(ownDemand.report({ schedule: [], load }, now));
+    if (hasFailed && ownCount > latestShardCount(current.schedule))
+      follow({ ...current, schedule: withShardCount(current.schedule, ownCount, now.unixMs) });
     try {
-      const { rules, shardCount } = await deps.poll({ ...current, load }, stop);
-      follow({ rules, shardCount });
+      const { rules, schedule } = await deps.poll({ ...current, load }, stop);
+      follow({ rules, schedule });
       hasFailed = false;
     } catch (error) {
       stop.throwIfAborted();

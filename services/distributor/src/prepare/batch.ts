@@ -12,6 +12,8 @@ export interface Batch {
   readonly serviceName: string;
   /** The fingerprint of the batch's first series, used to choose among the service's shards. */
   readonly fingerprint: bigint;
+  /** The time of the first row, in Unix milliseconds. */
+  readonly minTimeMs: number;
   /** Whether it has snapshots, such as those of a live heap. */
   readonly hasGauges?: boolean;
   readonly columns: Uint8Array;
@@ -31,8 +33,7 @@ export interface PreparedBatch extends Batch {
   readonly labelNames: readonly string[];
   /** The distinct profile types of all series, at most `MAX_PROFILE_TYPES_BYTES` in total. */
   readonly profileTypes: readonly string[];
-  /** The times of the first and the last row, in Unix milliseconds. */
-  readonly minTimeMs: number;
+  /** The time of the last row, in Unix milliseconds. */
   readonly maxTimeMs: number;
   /** The build IDs of the binaries that have unnamed frames. */
   readonly buildIds: readonly string[];

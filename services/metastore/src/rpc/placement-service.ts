@@ -24,10 +24,10 @@ export function placementService(deps: {
   return implement(PlacementService, {
     pollRules(request) {
       if (!deps.isLeader()) throw notLeader(deps.leader());
-      const nowMs = deps.clock.monotonicMs();
+      const now = { monotonicMs: deps.clock.monotonicMs(), unixMs: deps.clock.nowMs() };
       return {
-        rules: deps.placement.poll(request, nowMs),
-        shardCount: deps.placement.demand.report(request, nowMs),
+        rules: deps.placement.poll(request, now.monotonicMs),
+        schedule: [...deps.placement.demand.report(request, now)],
       };
     },
   });

@@ -86,7 +86,7 @@ async function followRules(
   const leader = createClient(PlacementService, await context.transportTo("metastore", addresses.metastore));
   const poll: RulePollingDeps["poll"] = (current, signal) =>
     leader.pollRules(
-      { ...current, writerCount: writers.members.length },
+      { ...current, schedule: [...current.schedule], writerCount: writers.members.length },
       { signal, timeoutMs: POLL_TIMEOUT_MS },
     );
   const logger = context.logger.child("distributor");

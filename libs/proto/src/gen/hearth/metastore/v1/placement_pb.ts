@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/placement.proto.
  */
 export const file_hearth_metastore_v1_placement: GenFile = /*@__PURE__*/
-  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL3BsYWNlbWVudC5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSJ+ChBQb2xsUnVsZXNSZXF1ZXN0EjEKBXJ1bGVzGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5QbGFjZW1lbnRSdWxlEhQKDHdyaXRlcl9jb3VudBgCIAEoDRITCgtzaGFyZF9jb3VudBgDIAEoDRIMCgRsb2FkGAQgASgBIlsKEVBvbGxSdWxlc1Jlc3BvbnNlEjEKBXJ1bGVzGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5QbGFjZW1lbnRSdWxlEhMKC3NoYXJkX2NvdW50GAIgASgNIlgKDVBsYWNlbWVudFJ1bGUSDgoGdGVuYW50GAEgASgJEg8KB3NlcnZpY2UYAiABKAkSEwoLc2hhcmRfY291bnQYAyABKA0SEQoJaXNfc2tld2VkGAQgASgIMnAKEFBsYWNlbWVudFNlcnZpY2USXAoJUG9sbFJ1bGVzEiUuaGVhcnRoLm1ldGFzdG9yZS52MS5Qb2xsUnVsZXNSZXF1ZXN0GiYuaGVhcnRoLm1ldGFzdG9yZS52MS5Qb2xsUnVsZXNSZXNwb25zZSIAYgZwcm90bzM");
+  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL3BsYWNlbWVudC5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSKiAQoQUG9sbFJ1bGVzUmVxdWVzdBIxCgVydWxlcxgBIAMoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuUGxhY2VtZW50UnVsZRIUCgx3cml0ZXJfY291bnQYAiABKA0SNwoIc2NoZWR1bGUYAyADKAsyJS5oZWFydGgubWV0YXN0b3JlLnYxLlNoYXJkQ291bnRDaGFuZ2USDAoEbG9hZBgEIAEoASJ/ChFQb2xsUnVsZXNSZXNwb25zZRIxCgVydWxlcxgBIAMoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuUGxhY2VtZW50UnVsZRI3CghzY2hlZHVsZRgCIAMoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuU2hhcmRDb3VudENoYW5nZSI9ChBTaGFyZENvdW50Q2hhbmdlEhQKDGZyb21fdW5peF9tcxgBIAEoARITCgtzaGFyZF9jb3VudBgCIAEoDSJYCg1QbGFjZW1lbnRSdWxlEg4KBnRlbmFudBgBIAEoCRIPCgdzZXJ2aWNlGAIgASgJEhMKC3NoYXJkX2NvdW50GAMgASgNEhEKCWlzX3NrZXdlZBgEIAEoCDJwChBQbGFjZW1lbnRTZXJ2aWNlElwKCVBvbGxSdWxlcxIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbFJ1bGVzUmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbFJ1bGVzUmVzcG9uc2UiAGIGcHJvdG8z");
 
 /**
  * @generated from message hearth.metastore.v1.PollRulesRequest
@@ -32,11 +32,11 @@ export type PollRulesRequest = Message<"hearth.metastore.v1.PollRulesRequest"> &
   writerCount: number;
 
   /**
-   * The number of shards that the caller is currently using.
+   * The schedule that the caller is currently using.
    *
-   * @generated from field: uint32 shard_count = 3;
+   * @generated from field: repeated hearth.metastore.v1.ShardCountChange schedule = 3;
    */
-  shardCount: number;
+  schedule: ShardCountChange[];
 
   /**
    * The number of profiles that the caller has placed since its last call. Large ones count as
@@ -64,6 +64,32 @@ export type PollRulesResponse = Message<"hearth.metastore.v1.PollRulesResponse">
   rules: PlacementRule[];
 
   /**
+   * The recent changes in the number of shards, oldest first. Before them, there is one shard.
+   *
+   * @generated from field: repeated hearth.metastore.v1.ShardCountChange schedule = 2;
+   */
+  schedule: ShardCountChange[];
+};
+
+/**
+ * Describes the message hearth.metastore.v1.PollRulesResponse.
+ * Use `create(PollRulesResponseSchema)` to create a new message.
+ */
+export const PollRulesResponseSchema: GenMessage<PollRulesResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_placement, 1);
+
+/**
+ * @generated from message hearth.metastore.v1.ShardCountChange
+ */
+export type ShardCountChange = Message<"hearth.metastore.v1.ShardCountChange"> & {
+  /**
+   * The change applies to profiles with this timestamp or a later one.
+   *
+   * @generated from field: double from_unix_ms = 1;
+   */
+  fromUnixMs: number;
+
+  /**
    * The number of shards that the load of all distributors needs. It may exceed that of the
    * writers.
    *
@@ -73,11 +99,11 @@ export type PollRulesResponse = Message<"hearth.metastore.v1.PollRulesResponse">
 };
 
 /**
- * Describes the message hearth.metastore.v1.PollRulesResponse.
- * Use `create(PollRulesResponseSchema)` to create a new message.
+ * Describes the message hearth.metastore.v1.ShardCountChange.
+ * Use `create(ShardCountChangeSchema)` to create a new message.
  */
-export const PollRulesResponseSchema: GenMessage<PollRulesResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_placement, 1);
+export const ShardCountChangeSchema: GenMessage<ShardCountChange> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_placement, 2);
 
 /**
  * @generated from message hearth.metastore.v1.PlacementRule
@@ -112,7 +138,7 @@ export type PlacementRule = Message<"hearth.metastore.v1.PlacementRule"> & {
  * Use `create(PlacementRuleSchema)` to create a new message.
  */
 export const PlacementRuleSchema: GenMessage<PlacementRule> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_placement, 2);
+  messageDesc(file_hearth_metastore_v1_placement, 3);
 
 /**
  * @generated from service hearth.metastore.v1.PlacementService

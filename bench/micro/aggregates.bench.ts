@@ -1,9 +1,9 @@
 import { indexServices, reportTopFunctions, sumFunctions, totalsOf } from "@hearth/analysis";
 import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
+import { decodeAggregates } from "@hearth/analysis/queries";
 import { bench, group } from "mitata";
 
 import type { LeafQuery } from "../../services/query-backend/src/leaf/leaf-request.ts";
-import { decodeAggregates } from "../../services/query-frontend/src/merge/aggregates/decode-aggregates.ts";
 import { depsOf, summedBlocks, runQuery, SAMPLES } from "../support/summed-blocks.ts";
 import { queryOf } from "../../services/query-backend/test/support/leaf-requests.ts";
 

@@ -41,7 +41,7 @@ export type PoolTask<Tasks> = {
 }[keyof Tasks];
 
 export type InputOf<T> = T extends WorkerTask<infer I, infer _O> ? I : never;
-type OutputOf<T> = T extends WorkerTask<infer _I, infer O> ? O : never;
+export type OutputOf<T> = T extends WorkerTask<infer _I, infer O> ? O : never;
 
 /**
  * Runs the tasks exported by one entry file in worker threads. Pass the type of that module as

@@ -1,4 +1,3 @@
-import type { FindingsHandlers } from "@hearth/findings/service-contract";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import {
   StoredFindings,
@@ -11,10 +10,7 @@ import { CheckRunner } from "./checks/check-runner.ts";
 import type { FindingsDeps } from "./checks/check-session.ts";
 import type { FindingsSettings } from "./config.ts";
 import { checkMetrics } from "./metrics.ts";
-import { acceptRelease, listAcceptances, undoAcceptance } from "./rpc/acceptances.ts";
-import { listChanges } from "./rpc/list-changes.ts";
-import { listFindings } from "./rpc/list-findings.ts";
-import { refreshFindings } from "./rpc/refresh-findings.ts";
+import { findingsHandlers } from "./rpc/findings-handlers.ts";
 
 export interface FindingsServiceDeps extends TenantStoreDeps {
   readonly tenantDeletions: TenantDeletions;
@@ -23,11 +19,12 @@ export interface FindingsServiceDeps extends TenantStoreDeps {
 }
 
 /**
- * Runs the checks for regressions that requests need, and stores their results. Dispose of it
- * before the query frontend, because checks read through that.
+ * Compares profiles, explains peaks, runs the checks for regressions and stores their results.
+ * Dispose of it before the query frontend, because checks read through that.
  */
 export class FindingsService implements AsyncDisposable {
-  readonly handlers: FindingsHandlers;
+  /** A query frontend serves these, and passes each request on as a `FindingsCall`. */
+  readonly handlers: ReturnType<typeof findingsHandlers>;
   readonly #checks: CheckRunner;
 
   constructor(settings: FindingsSettings, deps: FindingsServiceDeps) {
@@ -40,14 +37,7 @@ export class FindingsService implements AsyncDisposable {
       checks,
       acceptances: new TenantAcceptances(deps),
     };
-    this.handlers = {
-      listChanges: (request, format, call) => listChanges(findings, request, format, call),
-      listFindings: (call) => listFindings(findings, call),
-      refreshFindings: (request, call) => refreshFindings(findings, request, call),
-      acceptRelease: (request, call) => acceptRelease(findings, request, call),
-      undoAcceptance: (release, call) => undoAcceptance(findings, release, call),
-      listAcceptances: (call) => listAcceptances(findings, call),
-    };
+    this.handlers = findingsHandlers(findings);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,4 +1,3 @@
-import type { FindingsHandlers } from "@hearth/findings/service-contract";
 import type { QueryLimits } from "@hearth/limits";
 import type { BuildLocation } from "@hearth/object-store";
 import type { ResponseForm } from "@hearth/rpc";
@@ -20,7 +19,6 @@ export interface QueryFrontend {
   readonly merger: Merger;
   readonly counter: QueryCounter;
   readonly metadata: MetadataClient;
-  readonly findings: FindingsHandlers;
   /**
    * Returns the limits for a query that spans the given tenants. It is called for every query,
    * because limits can change at run time.

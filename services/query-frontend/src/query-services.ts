@@ -1,21 +1,20 @@
+import type { MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { UnimplementedError } from "@hearth/errors";
 import { AnalysisService, BinariesService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
-import type { ServiceRegistration } from "@hearth/rpc";
+import type { AuditedMethod, ServiceRegistration } from "@hearth/rpc";
 
+import { type AddonCall, addonCall } from "./addon-call.ts";
 import { analysisQuery } from "./queries/analysis-request.ts";
 import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";
-import { implementQueries } from "./implement-queries.ts";
-import { fetchComparisonTask } from "./queries/aggregates/comparison-query.ts";
-import { auditTarget, findingsHandlers } from "./queries/findings/findings-handlers.ts";
-import { fetchOutliersTask } from "./queries/findings/outliers-task.ts";
+import type { AddonRoutes } from "./http/routes.ts";
+import { implementQueries, type Query } from "./implement-queries.ts";
 import { fetchHistoryTask } from "./queries/functions/history-task.ts";
 import { fetchProfileTask } from "./queries/functions/functions-query.ts";
 import { fetchTopFunctionsTask } from "./queries/functions/top-functions-task.ts";
 import { labelNames, labelValues, profileTypes, series } from "./queries/labels/label-handlers.ts";
 import { fetchLineCostsTask } from "./queries/lines/line-costs-task.ts";
-import { fetchPeakTask } from "./queries/peaks/peak-task.ts";
 import { listUnsymbolizedBinaries } from "./queries/pprof/list-unsymbolized-binaries.ts";
 import { selectMergeProfile } from "./queries/pprof/pprof-query.ts";
 import { fetchProfileListTask } from "./queries/profiles/profile-list-task.ts";
@@ -24,14 +23,48 @@ import { getGroupTotals, selectSeries } from "./queries/time-series/select-serie
 import { selectHeatmap } from "./queries/time-series/select-heatmap.ts";
 import { diff, selectStacks } from "./queries/trees/tree-handlers.ts";
 import { fetchLabelTotalsTask } from "./queries/usage/label-totals-task.ts";
-import type { QueryFrontend } from "./query-frontend.ts";
+import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
+
+const analyses = AnalysisService.method;
+
+const ANALYSES = {
+  analyzeProfile: analysisQuery(analyses.analyzeProfile, fetchProfileTask),
+  getFunctionHistory: analysisQuery(analyses.getFunctionHistory, fetchHistoryTask),
+  listProfiles: analysisQuery(analyses.listProfiles, fetchProfileListTask),
+  getLineCosts: analysisQuery(analyses.getLineCosts, fetchLineCostsTask),
+  listTopFunctions: analysisQuery(analyses.listTopFunctions, fetchTopFunctionsTask),
+  getLabelTotals: analysisQuery(analyses.getLabelTotals, fetchLabelTotalsTask),
+  getGroupTotals,
+  listOutliers: async () => ({}),
+};
+
+type AddonMethods = Omit<typeof analyses, keyof typeof ANALYSES>;
 
 /**
- * Maps every method of the query APIs to its handler. The compiler reports a method that is missing
- * here.
+ * A service in the same process that handles the other methods of `AnalysisService`. The frontend
+ * serves them like its own, with the same limits, warnings and explanations.
  */
-export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueries): ServiceRegistration[] {
-  const analyses = AnalysisService.method;
+export interface QueryAddon {
+  readonly methods: {
+    readonly [Name in keyof AddonMethods]: (
+      request: MessageShape<AddonMethods[Name]["input"]>,
+      call: AddonCall,
+    ) => Promise<MessageInitShape<AddonMethods[Name]["output"]>>;
+  };
+  /** The roles of the methods with side effects. All others need "read". */
+  readonly roles: { readonly [Name in keyof AddonMethods]?: AuditedMethod<AddonMethods[Name]> };
+  readonly routes: AddonRoutes;
+}
+
+/**
+ * Maps every method of the query APIs to its handler. The compiler reports a method that neither
+ * this file nor the add-on has.
+ */
+export function queryServices(
+  frontend: QueryFrontend,
+  asyncQueries?: AsyncQueries,
+  addon?: QueryAddon,
+): ServiceRegistration[] {
   return [
     implementQueries(QuerierService, frontend, {
       analyzeQuery,
@@ -49,32 +82,17 @@ export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueri
       series,
     }),
     implementQueries(BinariesService, frontend, { listUnsymbolizedBinaries }),
-    implementQueries(
-      AnalysisService,
-      frontend,
-      {
-        analyzeProfile: analysisQuery(analyses.analyzeProfile, fetchProfileTask),
-        compareProfiles: analysisQuery(analyses.compareProfiles, fetchComparisonTask),
-        explainPeak: analysisQuery(analyses.explainPeak, fetchPeakTask),
-        getFunctionHistory: analysisQuery(analyses.getFunctionHistory, fetchHistoryTask),
-        listProfiles: analysisQuery(analyses.listProfiles, fetchProfileListTask),
-        getLineCosts: analysisQuery(analyses.getLineCosts, fetchLineCostsTask),
-        listTopFunctions: analysisQuery(analyses.listTopFunctions, fetchTopFunctionsTask),
-        getLabelTotals: analysisQuery(analyses.getLabelTotals, fetchLabelTotalsTask),
-        getGroupTotals,
-        listOutliers: analysisQuery(analyses.listOutliers, fetchOutliersTask),
-        ...findingsHandlers,
-      },
-      {
-        acceptRelease: { role: "edit", target: auditTarget },
-        undoAcceptance: { role: "edit", target: auditTarget },
-        refreshFindings: {
-          role: "edit",
-          target: ({ profileTypeIds }) => [...new Set(profileTypeIds)].join(","),
-        },
-      },
-    ),
+    implementQueries(AnalysisService, frontend, { ...ANALYSES, ...addonQueries(addon) }, addon?.roles),
   ];
+}
+
+/** Without an add-on, its methods fail as unimplemented. */
+function addonQueries(addon: QueryAddon | undefined) {
+  const queries = Object.entries(addon?.methods ?? {}).map(([name, handle]) => [
+    name,
+    (frontend: QueryFrontend, request: never, call: QueryCall) => handle(request, addonCall(frontend, call)),
+  ]);
+  return Object.fromEntries(queries) as { [Name in keyof AddonMethods]: Query<AddonMethods[Name]> };
 }
 
 /** Rejects the call, and names the method that does a similar job. */

@@ -17,7 +17,7 @@ import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
 import { QueryCounter } from "./query-counter.ts";
 import type { QueryFrontend } from "./query-frontend.ts";
-import { queryServices } from "./query-services.ts";
+import { type QueryAddon, queryServices } from "./query-services.ts";
 import { registerRenderRoutes } from "./http/routes.ts";
 import { warmUp, type WarmUpDeps } from "./warm-up.ts";
 
@@ -27,7 +27,7 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps, RepairDeps {
   readonly tenantDeletions: TenantDeletions;
   /** The threads of a query backend in the same process, which then run the short merges. */
   readonly queryThreads?: TaskThreads | undefined;
-  readonly findings: QueryFrontend["findings"];
+  readonly addon?: QueryAddon;
   readonly debugInfoState: QueryFrontend["debugInfoState"];
   readonly tenantSetting: QueryFrontend["tenantSetting"];
   /** Returns the limits for a query that spans the given tenants. */
@@ -52,11 +52,13 @@ export class QueryFrontendService implements AsyncDisposable {
   readonly #frontend: QueryFrontend;
   readonly #merger: Merger;
   readonly #asyncQueries: AsyncQueries | undefined;
+  readonly #addon: QueryAddon | undefined;
   readonly #tenantDeletions: TenantDeletions;
   readonly #corruptBlocks: CorruptBlocks;
   readonly #tasks: TaskGroup;
 
   constructor(settings: QueryFrontendSettings, deps: QueryFrontendServiceDeps) {
+    this.#addon = deps.addon;
     this.#tenantDeletions = deps.tenantDeletions;
     this.#corruptBlocks = new CorruptBlocks(deps);
     const metrics = queryFrontendMetrics(deps.registry);
@@ -71,7 +73,6 @@ export class QueryFrontendService implements AsyncDisposable {
       executor: new QueryExecutor(plan, { ...measured, merger: this.#merger }),
       merger: this.#merger,
       counter: new QueryCounter(measured),
-      findings: deps.findings,
       metadata: deps.metadata,
       debugInfoState: deps.debugInfoState,
       tenantSetting: deps.tenantSetting,
@@ -101,7 +102,7 @@ export class QueryFrontendService implements AsyncDisposable {
 
   /** The RPC services that provide the query API over Connect and gRPC. */
   get services(): readonly ServiceRegistration[] {
-    return queryServices(this.#frontend, this.#asyncQueries);
+    return queryServices(this.#frontend, this.#asyncQueries, this.#addon);
   }
 
   /** Returns the blocks that queries have recently failed to read, for display to operators. */
@@ -111,7 +112,7 @@ export class QueryFrontendService implements AsyncDisposable {
 
   /** Adds the HTTP query API for older clients. */
   registerRoutes(app: FastifyInstance): void {
-    registerRenderRoutes(app, this.#frontend);
+    registerRenderRoutes(app, this.#frontend, this.#addon?.routes);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

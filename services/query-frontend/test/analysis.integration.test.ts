@@ -57,15 +57,6 @@ function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[
 }
 
 describe("AnalysisService", () => {
-  it("limits the length of each side of a comparison separately", async () => {
-    const { client } = setUp();
-    const request = { profileTypeId, a: hoursAgo(169, 168), b: hoursAgo(1, 0) };
-    expect((await client.compareProfiles(request)).b?.total).toBe(5);
-    await expect(client.compareProfiles({ ...request, a: hoursAgo(170, 168) })).rejects.toThrow(
-      "exceeds the limit",
-    );
-  });
-
   it.each([
     { name: "stored", read: async () => '["b.io/"]', caller: "b.io/y.Run", warning: /^$/u },
     { name: "malformed", read: async () => "[1]", caller: "a.io/x.Run", warning: /JSON array/u },

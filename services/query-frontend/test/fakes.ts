@@ -29,7 +29,7 @@ import { Merger } from "../src/merge/merger.ts";
 import { queryFrontendMetrics } from "../src/metrics.ts";
 import { QueryCounter } from "../src/query-counter.ts";
 import type { QueryCall, QueryFrontend } from "../src/query-frontend.ts";
-import { queryServices } from "../src/query-services.ts";
+import { type QueryAddon, queryServices } from "../src/query-services.ts";
 
 /**
  * The start of the time range used in tests, 2026-03-02 10:00:00 UTC. The test clock starts one
@@ -149,6 +149,8 @@ class TestClock extends ManualClock {
 
 export interface TestFrontend {
   readonly frontend: QueryFrontend;
+  /** Tests that need the findings service add it with `withFindings`, in test/integration. */
+  readonly addon?: QueryAddon;
   readonly metastore: FakeMetastore;
   readonly backend: FakeBackend;
   readonly corruptBlocks: CorruptBlocks;
@@ -201,8 +203,6 @@ export function testFrontend(
     ),
     merger,
     counter: new QueryCounter({ metrics, registry, clock }),
-    // Tests that need the findings service add it with `withFindings`, in test/integration.
-    findings: undefined as never,
     metadata: metastore,
     limitsFor,
     debugInfoState: async () => ({ state: "missing" }),
@@ -266,7 +266,7 @@ export function querierClient(
 /** Creates an in-process client for any of the query services. */
 export function clientOf<Service extends DescService>(
   service: Service,
-  { frontend }: TestFrontend,
+  { frontend, addon }: TestFrontend,
   tenants: readonly string[] = ["acme"],
   asyncQueries?: AsyncQueries,
 ): Client<Service> {
@@ -275,7 +275,10 @@ export function clientOf<Service extends DescService>(
     return next(request);
   };
   const interceptors = [errorInterceptor(noopLogger), asTenants];
-  return createClient(service, inProcessTransport(queryServices(frontend, asyncQueries), interceptors));
+  return createClient(
+    service,
+    inProcessTransport(queryServices(frontend, asyncQueries, addon), interceptors),
+  );
 }
 
 type BackendResponse = ReturnType<TestFrontend["backend"]["handler"]>;

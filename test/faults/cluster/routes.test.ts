@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 import { DistributorService, distributorSettings } from "@hearth/distributor";
+import { FindingsService, findingsSettings } from "@hearth/findings-service";
 import { QueryFrontendService, queryFrontendSettings } from "@hearth/query-frontend";
 import { methodPath, type ServiceRegistration } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
@@ -16,14 +17,27 @@ const routes = loadRoutes();
  * Returns just enough dependencies to construct a service. The other dependencies can be omitted
  * because these tests never send a request.
  */
-const deps = () => ({ clock: systemClock, registry: new MetricRegistry(), logger: noopLogger }) as never;
+const deps = (more = {}) =>
+  ({
+    clock: systemClock,
+    registry: new MetricRegistry(),
+    logger: noopLogger,
+    tenantDeletions: { register() {} },
+    ...more,
+  }) as never;
 
 describe("the chart's route table", () => {
   it.each([
     { name: "distributor", create: () => new DistributorService(defaultsOf(distributorSettings), deps()) },
     {
       name: "query-frontend",
-      create: () => new QueryFrontendService(defaultsOf(queryFrontendSettings), deps()),
+      create: () => {
+        const { handlers } = new FindingsService(
+          { ...defaultsOf(findingsSettings), queryTimeoutMs: 1 },
+          deps(),
+        );
+        return new QueryFrontendService(defaultsOf(queryFrontendSettings), deps({ addon: handlers }));
+      },
     },
   ])("leads to every route and RPC of the $name", async ({ name, create }) => {
     await using service = create();

@@ -1,5 +1,6 @@
 import type { AggregatedProfile, LineTree } from "@hearth/analysis";
 import { INSTANCE_GROUP_COUNT } from "@hearth/analysis/aggregate-layout";
+import { decodeAggregates } from "@hearth/analysis/queries";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { costlyRuns, type RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
@@ -7,8 +8,7 @@ import fc from "fast-check";
 
 import { fetchComparison } from "../../../services/query-frontend/src/queries/aggregates/comparison-query.ts";
 import { fetchAggregates } from "../../../services/query-frontend/src/queries/aggregates/aggregates-query.ts";
-import { decodeAggregates } from "../../../services/query-frontend/src/merge/aggregates/decode-aggregates.ts";
-import { decodeComparison } from "../../../services/query-frontend/src/merge/aggregates/decode-comparison.ts";
+import { decodeComparison } from "../../../services/findings/src/tasks/decode-comparison.ts";
 import { callOf, START_MS, type TestFrontend } from "../../../services/query-frontend/test/fakes.ts";
 import { anySamples, CPU, frontendOver, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
 

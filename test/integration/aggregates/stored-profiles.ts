@@ -17,6 +17,7 @@ import {
 import type { QueryFrontendSettings } from "../../../services/query-frontend/src/config.ts";
 import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analysis-responses.ts";
 import { type TestFrontend, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
+import { runTasksHere, withFindings } from "../findings/with-findings.ts";
 
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 /** The level of the blocks that sum the profiles of five minutes. */
@@ -65,8 +66,8 @@ export async function frontendOver(
   settings: Partial<QueryFrontendSettings> = {},
 ): Promise<TestFrontend> {
   const blocks = await store(profiles, level);
-  const test = testFrontend({}, { leafBytes, ...settings });
-  test.frontend.merger.warmUpAnalysis = () => {};
+  const test = withFindings(testFrontend({}, { leafBytes, ...settings }));
+  runTasksHere(test);
   test.frontend.merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   const types = new Set(profiles.flat().map(({ labels }) => labels["__profile_type__"]!));

@@ -1,23 +1,20 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { defaultsOf } from "@hearth/config";
 import { UnavailableError } from "@hearth/errors";
+import type { Finding } from "@hearth/findings";
 import { findingsSettings } from "@hearth/findings-service";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { type UsageQuery, UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService, type ServiceChanges } from "@hearth/proto/hearth/v1";
-import { ResponseLimit, untilAborted } from "@hearth/runtime";
+import { untilAborted } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { ManualClock, settled } from "@hearth/testing";
 import { describe, expect, it, jest } from "@jest/globals";
 
 import { CheckRunner } from "../../../services/findings/src/checks/check-runner.ts";
-import {
-  chooseSidesOf,
-  measurePair,
-  detectChanges,
-} from "../../../services/query-frontend/src/merge/findings/findings-responses.ts";
+import { measurePair, type MeasureTask } from "../../../services/findings/src/tasks/findings-responses.ts";
 import { clientOf, NOW_MS, type Report, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
-import { withFindings } from "./with-findings.ts";
+import { runTasksHere, withFindings } from "./with-findings.ts";
 
 /** Each service has run two versions for 20 minutes each, so only its release needs a check. */
 function usageReport({ startMs, stepMs, stepCount }: UsageQuery, serviceCount: number): Report {
@@ -35,11 +32,10 @@ function usageReport({ startMs, stepMs, stepCount }: UsageQuery, serviceCount: n
 
 function setUp(serviceCount: number, bucket = new MemoryObjectStore({ clock: new ManualClock() })) {
   const test = withFindings(testFrontend(), bucket);
-  const { merger } = test.frontend;
-  merger.warmUpAnalysis = () => {};
-  merger.detectChanges = async (task) => detectChanges(task, ResponseLimit.NONE);
-  merger.sides = async (task) => chooseSidesOf(task);
-  const check = jest.spyOn(merger, "check").mockImplementation(async (task) => measurePair(task));
+  const check = jest.fn<(task: MeasureTask, call: { signal: AbortSignal }) => Promise<Finding>>(
+    async (task) => measurePair(task),
+  );
+  runTasksHere(test, { check });
   test.backend.handler = ({ queries: [first] = [] }) =>
     first?.query?.case === "usage"
       ? usageReport(first.query.value as UsageQuery, serviceCount)

@@ -2,21 +2,12 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import type { QueryLimits } from "@hearth/limits";
 import { type UsageQuery, UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
-import { ResponseLimit } from "@hearth/runtime";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
-import { detectChanges } from "../../../services/query-frontend/src/merge/findings/findings-responses.ts";
-import { changes } from "../../../services/query-frontend/src/queries/findings/findings-handlers.ts";
-import { QueryParameters } from "../../../services/query-frontend/src/request/query-parameters.ts";
-import {
-  callOf,
-  clientOf,
-  NOW_MS,
-  type Report,
-  testFrontend,
-} from "../../../services/query-frontend/test/fakes.ts";
-import { withFindings } from "./with-findings.ts";
+import { clientOf, NOW_MS, type Report, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
+import { renderApp } from "../../../services/query-frontend/test/render-app.ts";
+import { runTasksHere, withFindings } from "./with-findings.ts";
 
 const hoursAgo = (from: number, to: number) => ({
   start: BigInt(NOW_MS - from * HOUR_MS),
@@ -39,14 +30,13 @@ function usageReport({ startMs, stepMs, stepCount }: UsageQuery): Report {
 
 function setUp(limits: Partial<QueryLimits> = {}) {
   const test = withFindings(testFrontend({ maxQueryLengthMs: HOUR_MS, ...limits }));
-  test.frontend.merger.warmUpAnalysis = () => {};
-  test.frontend.merger.detectChanges = async (task) => detectChanges(task, ResponseLimit.NONE);
+  runTasksHere(test, {
+    sides: () => Promise.reject(new Error("checks.integration.test.ts covers the checks")),
+  });
   test.backend.handler = ({ queries: [first] = [] }) => {
     if (first?.query?.case === "usage") return usageReport(first.query.value as UsageQuery);
     throw new Error("checks.integration.test.ts covers the checks");
   };
-  test.frontend.merger.sides = () =>
-    Promise.reject(new Error("checks.integration.test.ts covers the checks"));
   return { ...test, client: clientOf(AnalysisService, test) };
 }
 
@@ -64,12 +54,11 @@ describe("ListChanges", () => {
   });
 
   it("serves changes to a plain GET", async () => {
-    const json = await changes(
-      setUp().frontend,
-      new QueryParameters(new URLSearchParams("service=service-3")),
-      callOf(),
-    );
-    expect(JSON.parse(Buffer.from(json).toString())).toMatchObject({
+    const { frontend, addon } = setUp();
+    await using app = renderApp(frontend, addon?.routes);
+    const headers = { "x-scope-orgid": "acme" };
+    const response = await app.inject({ url: "/api/v1/changes?service=service-3", headers });
+    expect(response.json()).toMatchObject({
       services: [{ events: [{ totalChange: 0.5 }] }],
     });
   });

@@ -7,7 +7,11 @@ import { noopLogger } from "@hearth/telemetry";
 import { TenantDeletions } from "@hearth/tenant-store";
 import { ManualClock } from "@hearth/testing";
 
+import { Transferring } from "../../../libs/worker-pool/src/worker-task.ts";
+import * as tasks from "../../../services/findings/src/tasks/findings-worker.ts";
 import type { TestFrontend } from "../../../services/query-frontend/test/fakes.ts";
+
+type Tasks = Record<string, (input: never, call: { signal: AbortSignal }) => unknown>;
 
 /** Connects a frontend with a real findings service, as `services/standalone` does. */
 export function withFindings(
@@ -30,5 +34,14 @@ export function withFindings(
       logger: noopLogger,
     },
   );
-  return { ...test, frontend: { ...frontend, findings: handlers } };
+  return { ...test, addon: handlers };
+}
+
+/** Runs the tasks of the findings service on this thread, because a thread takes long to start. */
+export function runTasksHere({ frontend: { merger } }: TestFrontend, replaced: Partial<Tasks> = {}): void {
+  merger.warmUpAnalysis = () => {};
+  merger.runTask = async (_, { name, input }, call) => {
+    const result = await (replaced[name] ?? (tasks as Tasks)[name]!)(input as never, call);
+    return result instanceof Transferring ? result.value : result;
+  };
 }

@@ -1,5 +1,6 @@
 import type { CallOptions } from "@connectrpc/connect";
 import { errorOf } from "@hearth/analysis/estimate";
+import { decodeUsage } from "@hearth/analysis/queries";
 import { mergeUsage } from "@hearth/analysis/usage";
 import { TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 import { seededRandom } from "@hearth/runtime";
@@ -8,7 +9,6 @@ import type { RowSketch } from "@hearth/testing";
 import { beforeAll, describe, expect, it, jest } from "@jest/globals";
 
 import { ClientQuery } from "../../../services/query-frontend/src/client-query.ts";
-import { decodeUsage } from "../../../services/query-frontend/src/merge/usage/decode-usage.ts";
 import { fetchUsage } from "../../../services/query-frontend/src/queries/usage/usage-query.ts";
 import { profileSelection } from "../../../services/query-frontend/src/request/selectors.ts";
 import { callOf } from "../../../services/query-frontend/test/fakes.ts";

@@ -2,6 +2,7 @@
  * A frontend and some backends in one thread, over blocks with tiny pages and with tiny budgets.
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { largestFunctions, overviewOf } from "@hearth/analysis/queries";
 import type { DataDeletion } from "@hearth/block/deletions";
 import { NotFoundError } from "@hearth/errors";
 import type { QueryLimits } from "@hearth/limits";
@@ -30,18 +31,8 @@ import {
 } from "../../../services/query-backend/src/worker/split-leaf.ts";
 import type { StoredBlock } from "../../../services/query-backend/test/support/query-blocks.ts";
 import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analysis-responses.ts";
-import {
-  chooseSidesOf,
-  measurePair,
-  scanAggregates,
-  detectChanges,
-} from "../../../services/query-frontend/src/merge/findings/findings-responses.ts";
-import {
-  largestFunctions,
-  overviewOf,
-} from "../../../services/query-frontend/src/merge/functions/function-data.ts";
 import { clientOf, querierClient, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
-import { withFindings } from "../findings/with-findings.ts";
+import { runTasksHere, withFindings } from "../findings/with-findings.ts";
 import { findBlocks } from "./bucket.ts";
 
 export interface Cluster {
@@ -124,14 +115,10 @@ export function openWorld(blocks: readonly StoredBlock[], cluster: Cluster, now:
     );
   };
   const { merger, settings } = test.frontend;
-  merger.warmUpAnalysis = () => {};
+  runTasksHere(test);
   merger.mergeRound = async (round) => mergeRound(round);
   merger.overview = async (input) => overviewOf(input);
   merger.largest = async (input) => largestFunctions(input);
-  merger.detectChanges = async (task) => detectChanges(task, ResponseLimit.NONE);
-  merger.check = async (task) => measurePair(task);
-  merger.sides = async (task) => chooseSidesOf(task);
-  merger.scan = async (task) => scanAggregates(task);
   merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
   const frontend = {
     ...test.frontend,

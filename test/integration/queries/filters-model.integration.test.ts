@@ -20,6 +20,7 @@ import {
 } from "../../../services/query-backend/test/support/query-blocks.ts";
 import { encodeAnalysis } from "../../../services/query-frontend/src/merge/analysis-responses.ts";
 import { clientOf, START_MS, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
+import { runTasksHere, withFindings } from "../findings/with-findings.ts";
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const HEAP = "memory:inuse_space:bytes:space:bytes";
@@ -34,8 +35,9 @@ const FRAMES = ["main.a", "main.b", "main.b.func1", "main.a+main.c", "main.ab", 
 const NAMES = ["main.a", "main.b", "main.b.func1", "main.c", "sort.Sort", "app!0x1f", "main.absent"];
 
 // Starting a thread for every scenario would take minutes, so all of them share one merger.
-const { merger } = testFrontend().frontend;
-jest.spyOn(merger, "warmUpAnalysis").mockReturnValue();
+const shared = testFrontend();
+runTasksHere(shared);
+const { merger } = shared.frontend;
 jest
   .spyOn(merger, "analysis")
   .mockImplementation(async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE));
@@ -203,7 +205,7 @@ async function stored(scenario: Scenario, targetLevel = 0) {
   const profiles = rowsOf(scenario);
   const merged = await mergedTo(level, [...profiles, profiles[0]!].map(segment));
   const blocks = targetLevel > 0 ? await mergedOnce(merged, targetLevel) : merged;
-  const test = testFrontend({}, { leafBytes });
+  const test = withFindings(testFrontend({}, { leafBytes }));
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.handler = async (wire) => {
     const response = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, wire)));

@@ -14,14 +14,15 @@ import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 import { type RunningServer, startServer } from "../../../libs/server/test/support/start-server.ts";
 import { queryServices } from "../../../services/query-frontend/src/query-services.ts";
 import { END_MS, START_MS, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
+import { withFindings } from "../findings/with-findings.ts";
 
-const test = testFrontend();
+const test = withFindings(testFrontend());
 test.metastore.blocks = [[]];
 const { frontend } = test;
 // Analyses run in worker threads, which take seconds to start on a busy machine.
 jest.spyOn(frontend.merger, "warmUpAnalysis").mockReturnValue();
 jest.spyOn(frontend.merger, "analysis").mockResolvedValue(new Uint8Array());
-const services = queryServices(frontend);
+const services = queryServices(frontend, undefined, test.addon);
 const { queryAnomalies } = QuerierService.method;
 const methods = services
   .flatMap(({ service }) => service.methods)

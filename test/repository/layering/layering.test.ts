@@ -147,6 +147,15 @@ describe("the rules", () => {
       ],
       violation: "services/standalone/src/file.ts imports the service ui",
     },
+    ...["@hearth/findings/verdicts", "@hearth/reports", "@hearth/limits"].map((imported) => ({
+      rule: "the database never imports findings",
+      packages: [
+        lib("limits", { sources: ['import "@hearth/reports";'] }),
+        lib("reports", { sources: ['import type { Finding } from "@hearth/findings";'] }),
+        service("query-frontend", { sources: [`import "${imported}";`] }),
+      ],
+      violation: `services/query-frontend/src/file.ts depends on @hearth/findings by importing ${imported}`,
+    })),
     {
       rule: "the composition root has no features of its own",
       packages: [service("standalone", { sources: ["const service = implement(Version, {});"] })],

@@ -44,6 +44,16 @@ export const PURE_LIBRARIES: readonly string[] = [...LAYERS.data, "raft"];
 /** The only service that may import other services, and the only one that `cli/` may import. */
 export const COMPOSITION_ROOT = "standalone";
 
+/** The services that store and query profiles. They know nothing about findings. */
+export const DATABASE_SERVICES: readonly string[] = [
+  "distributor",
+  "segment-writer",
+  "metastore",
+  "compaction-worker",
+  "query-frontend",
+  "query-backend",
+];
+
 /** The only service that may import the UI. The command may too, in order to show a file. */
 export const SERVER_OF_THE_UI = "console";
 

@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import {
   AMBIENT_EXCEPTIONS,
   COMPOSITION_ROOT,
+  DATABASE_SERVICES,
   FEATURE_IMPORTS,
   HTTP_CLIENT_EXCEPTIONS,
   LAYERS,
@@ -32,6 +33,7 @@ export const rules: Readonly<Record<string, Rule>> = {
   "folders of a package never import each other in a cycle": folderCycles,
   "only tests import test doubles": doublesStayInTests,
   "services never import each other": servicesStayApart,
+  "the database never imports findings": databaseIgnoresFindings,
   "the composition root has no features of its own": rootOnlyComposes,
   "pure libraries do no I/O": pureLibrariesDoNoIo,
   "packages are imported by name, not by path": packagesAreImportedByName,
@@ -97,6 +99,19 @@ function servicesStayApart(packages: readonly Package[]): string[] {
       pack.kind === "cli" ? other.name === COMPOSITION_ROOT || other.kind === "ui" : pack.name === importer;
     return isAllowed ? undefined : `${file.path} imports the service ${other.name}`;
   });
+}
+
+/** Imports of types count too, and so do imports through other packages. */
+function databaseIgnoresFindings(packages: readonly Package[]): string[] {
+  const users = new Set(["findings"]);
+  // The loop also visits the names that it adds.
+  for (const used of users)
+    for (const pack of packages) if (neededBy(pack).includes(used)) users.add(pack.name);
+  return eachImport(packages, (pack, file, imported) =>
+    DATABASE_SERVICES.includes(pack.name) && !file.isTest && users.has(packageOf(imported) ?? "")
+      ? `${file.path} depends on @hearth/findings by importing ${imported}; move this code to services/findings`
+      : undefined,
+  );
 }
 
 function rootOnlyComposes(packages: readonly Package[]): string[] {

@@ -1,4 +1,11 @@
-import { type DescMessage, type MessageShape, toBinary, toJsonString } from "@bufbuild/protobuf";
+import {
+  type DescMessage,
+  fromJson,
+  type JsonValue,
+  type MessageShape,
+  toBinary,
+  toJsonString,
+} from "@bufbuild/protobuf";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
 export interface EncodedResponse {
@@ -20,6 +27,18 @@ export function encodeMessage<Desc extends DescMessage>(
 ): Uint8Array<ArrayBuffer> {
   limit.checkValue(message, format);
   return format === "binary" ? toBinary(schema, message) : encoder.encode(toJsonString(schema, message));
+}
+
+/** Encodes a result that already follows protobuf's JSON mapping of `schema`. */
+export function encodeResult(
+  schema: DescMessage,
+  result: unknown,
+  format: Encoding,
+  limit: ResponseLimit,
+): Uint8Array<ArrayBuffer> {
+  if (format === "json") return encodeJson(result, limit);
+  limit.checkValue(result, format);
+  return toBinary(schema, fromJson(schema, result as JsonValue));
 }
 
 /** Encodes plain data as JSON. Throws `InvalidArgumentError` if it exceeds `limit`. */

@@ -2,7 +2,6 @@ import { createHash } from "node:crypto";
 import { CanceledError } from "@hearth/errors";
 import type { DueCheck, ServiceAndType } from "@hearth/findings";
 import { encodeRecord } from "@hearth/findings/encode-record";
-import type { FindingQueries } from "@hearth/findings/service-contract";
 import {
   scaledLimit,
   backoffMs,
@@ -14,7 +13,9 @@ import {
 import type { Logger } from "@hearth/telemetry";
 import type { FindingEntry, StoredFindings } from "@hearth/tenant-store";
 
+import type { FindingsCall } from "../findings-call.ts";
 import type { CheckMetrics } from "../metrics.ts";
+import { runCheck } from "../queries/run-check.ts";
 import { describeSymbols } from "./used-symbols.ts";
 
 /** Calls with the same scope can use each other's results. */
@@ -99,7 +100,7 @@ export class CheckRunner implements AsyncDisposable {
     return this.#deps.clock.monotonicMs() - failedMs < RETRY_AFTER_MS;
   }
 
-  run(context: CheckContext, due: DueCheck, queries: FindingQueries): Promise<CheckResult> {
+  run(context: CheckContext, due: DueCheck, call: FindingsCall): Promise<CheckResult> {
     const key = hashOf([context, due.serviceName, due.profileTypeId, due.check]);
     // The check may have finished since the caller asked for the recent results.
     const finished = this.#results.peek(scopeKey(context))?.find(({ checkKey }) => checkKey === key);
@@ -107,7 +108,7 @@ export class CheckRunner implements AsyncDisposable {
     const running =
       this.#running.get(key) ??
       this.#slots
-        .run(context.tenants.join("|"), () => this.#run(context, due, key, queries), this.#stop.signal)
+        .run(context.tenants.join("|"), () => this.#run(context, due, key, call), this.#stop.signal)
         .finally(() => this.#running.delete(key));
     // All callers may have stopped waiting before the check fails.
     running.catch(() => undefined);
@@ -124,14 +125,14 @@ export class CheckRunner implements AsyncDisposable {
     context: CheckContext,
     due: DueCheck,
     checkKey: string,
-    queries: FindingQueries,
+    call: FindingsCall,
   ): Promise<CheckResult> {
     const { clock } = this.#deps;
     const { tenants, prefixes, lastDeletion } = context;
     const { type } = due.check;
     const ownCode = ownCodeHash(prefixes);
     try {
-      const { warning, ...outcome } = await queries.runCheck(due, prefixes, this.#stop.signal);
+      const { warning, ...outcome } = await runCheck(due, prefixes, call.detached(this.#stop.signal));
       const symbols = describeSymbols(outcome.usedIndexes);
       const check = outcome.result.type === "scan" ? outcome.result : { ...outcome.result, ownCode, symbols };
       const isIncomplete = warning !== undefined || undefined;

@@ -1,10 +1,4 @@
 import type { Acceptance, DueCheck, ScanIntervals, ServiceAndType } from "@hearth/findings";
-import type {
-  ChangesQuery,
-  FindingsCall,
-  DetectionResult,
-  ServiceTotals,
-} from "@hearth/findings/service-contract";
 import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import {
@@ -17,6 +11,9 @@ import {
 } from "@hearth/tenant-store";
 
 import type { FindingsSettings } from "../config.ts";
+import type { FindingsCall } from "../findings-call.ts";
+import type { ChangesQuery, ServiceTotals } from "../queries/changes-query.ts";
+import type { DetectionResult } from "../tasks/findings-responses.ts";
 import {
   type CheckContext,
   type CheckResult,
@@ -107,7 +104,7 @@ export class CheckSession {
     // This comes first, so that everything below respects at least these deletions.
     const lastDeletion = await findings.tenantDeletions.lastNumber(tenants, signal);
     const [prefixes, recent, stored, acceptances] = await Promise.all([
-      call.queries.fetchOwnCodePrefixes(),
+      call.fetchOwnCodePrefixes(),
       findings.checks.recent({ tenants, matchers }, signal),
       isShared ? findings.store.read(tenants[0]!, signal).catch(unreadable) : undefined,
       tenants.length === 1 ? findings.acceptances.list(tenants[0]!, signal).catch(unreadable) : [],
@@ -282,7 +279,7 @@ export class CheckSession {
       const key = JSON.stringify([due.serviceName, due.profileTypeId, due.check]);
       if (this.#tried.has(key)) continue;
       this.#tried.add(key);
-      const running = this.#findings.checks.run(this.#loaded.context, due, this.#call.queries);
+      const running = this.#findings.checks.run(this.#loaded.context, due, this.#call);
       const result = await untilAborted(running, signal).catch(() => undefined);
       if (!result) continue;
       this.#known.set(entryKey(result), result);

@@ -8,7 +8,7 @@
  * too.
  */
 import { crc32 } from "node:zlib";
-import type { ChangesQuery } from "@hearth/findings/service-contract";
+import type { ChangesQuery } from "../queries/changes-query.ts";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 export interface LastDetection {

@@ -1,9 +1,11 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import type { Acceptance } from "@hearth/findings";
-import type { FindingsCall, ReleaseKey } from "@hearth/findings/service-contract";
 import { onlyTenant } from "@hearth/tenancy";
 
 import type { FindingsDeps } from "../checks/check-session.ts";
+import type { FindingsCall } from "../findings-call.ts";
+
+export type ReleaseKey = Pick<Acceptance, "serviceName" | "version">;
 
 const MAX_LENGTHS = { service_name: 2048, version: 2048, note: 500 };
 

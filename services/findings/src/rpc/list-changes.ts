@@ -1,8 +1,9 @@
-import type { ChangesRequest, FindingsCall } from "@hearth/findings/service-contract";
 import { type Encoding, throwIfAborted } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { CheckSession, type FindingsDeps } from "../checks/check-session.ts";
+import type { FindingsCall } from "../findings-call.ts";
+import { type ChangesRequest, planChanges } from "../queries/changes-query.ts";
 
 /**
  * A query about at most this many services is "focused": it waits for their regression checks until
@@ -23,7 +24,7 @@ export async function listChanges(
   format: Encoding,
   call: FindingsCall,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const query = call.queries.planChanges(request);
+  const query = planChanges(request, call);
   const [totals, session] = await Promise.all([
     query.fetchTotals(format),
     CheckSession.open(findings, query.matchers, call),

@@ -1,7 +1,8 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import type { FindingsCall, StoredRegression } from "@hearth/findings/service-contract";
 
 import type { FindingsDeps } from "../checks/check-session.ts";
+import type { FindingsCall } from "../findings-call.ts";
+import type { StoredRegression } from "../tasks/analysis-responses.ts";
 
 const MAX_TENANTS = 20;
 

@@ -1,16 +1,15 @@
 import { InvalidArgumentError, UnavailableError } from "@hearth/errors";
-import type {
-  ChangesQuery,
-  CheckCounts,
-  FindingsCall,
-  RefreshRequest,
-  DetectionResult,
-} from "@hearth/findings/service-contract";
+import type { RefreshFindingsRequest } from "@hearth/proto/hearth/v1";
 import { mapAhead } from "@hearth/runtime";
 
 import { CHECKS_PER_TENANT } from "../checks/check-runner.ts";
 import { CheckSession, type FindingsDeps, type SessionTask } from "../checks/check-session.ts";
 import { dueServices, RUNNING_MS, withRunningVersions } from "../checks/detection-schedule.ts";
+import type { FindingsCall } from "../findings-call.ts";
+import { type ChangesQuery, planChanges } from "../queries/changes-query.ts";
+import type { DetectionResult } from "../tasks/findings-responses.ts";
+
+type CheckCounts = Readonly<Record<"completedChecks" | "pendingChecks" | "failedChecks", number>>;
 
 /**
  * The least time between two scans of a version's samples for change points. It is longer for a
@@ -37,7 +36,7 @@ const NO_CHECKS: CheckCounts = { completedChecks: 0, pendingChecks: 0, failedChe
  */
 export async function refreshFindings(
   findings: FindingsDeps,
-  request: RefreshRequest,
+  request: RefreshFindingsRequest,
   call: FindingsCall,
 ): Promise<CheckCounts> {
   const { profileTypeIds, maxAgeMs } = request;
@@ -50,7 +49,7 @@ export async function refreshFindings(
   }
   const refreshes = (profileTypeIds.length > 0 ? profileTypeIds : [""]).map((profileTypeId, _, all) => ({
     profileTypeId,
-    query: call.queries.planChanges({ profileTypeId }),
+    query: planChanges({ profileTypeId }, call),
     maxAgeMs,
     timeMs: findings.settings.checkTimeMs / all.length,
   }));

@@ -11,12 +11,7 @@ import type { Overlap } from "../merge/overlaps/find-overlaps.ts";
 import { wantedSamplesOf } from "../plan/choose-sampling-interval.ts";
 import { layOutExact, type PlannedLeaf, rollupWindowOf } from "../plan/lay-out.ts";
 import { planBlocks } from "../plan/plan-query.ts";
-import {
-  affordableStart,
-  type PlannerDeps,
-  planWithinBudget,
-  type ReadPlan,
-} from "../plan/plan-within-budget.ts";
+import { type PlannerDeps, planWithinBudget, type ReadPlan } from "../plan/plan-within-budget.ts";
 import { LABEL_SECTIONS, mostStacksOf, type PlannedBlock, plannedBlocks } from "../plan/planned-blocks.ts";
 import { isInScope, outerRange, type QueryScope, wireRange } from "../plan/query-scope.ts";
 import { readIndex } from "../read-index.ts";
@@ -75,14 +70,6 @@ export class QueryAttempt {
       reason: "",
       hasEbpf,
     };
-  }
-
-  async affordableStart(scope: QueryScope, budgetMs: number): Promise<number> {
-    // Rollups (downsampled copies of a period) state how many rows their source blocks have, in far
-    // less metadata than those blocks.
-    const window = rollupWindowOf({ ...scope, allowedDownsampling: { reads: "totals", hours: true } });
-    const { blocks } = await this.#findBlocks(scope, window);
-    return this.#inTimeSlices(affordableStart(blocks, scope, budgetMs));
   }
 
   /** @throws {RollupsUnusable} here or from any read. */

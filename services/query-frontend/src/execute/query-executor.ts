@@ -127,11 +127,6 @@ export class QueryExecutor {
     }).planExact(scope);
   }
 
-  /** Returns the earliest start from which reading the totals of all rows fits `budgetMs`. */
-  affordableStart(scope: QueryScope, budgetMs: number, context: TenantContext): Promise<number> {
-    return this.#withReplanning(context, (attempt) => attempt.affordableStart(scope, budgetMs));
-  }
-
   /**
    * Asks the metastore for the distinct label sets of the datasets that may hold matching profiles.
    * No blocks are read.

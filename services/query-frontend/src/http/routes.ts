@@ -4,9 +4,9 @@ import { acceptsOption } from "@hearth/rpc";
 import { callerOf, needs } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
+import { type AddonCall, addonCall } from "../addon-call.ts";
 import { QueryWarnings, WARNING_HEADER } from "../query-context.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { changes } from "../queries/findings/findings-handlers.ts";
 import { listLabelValues } from "../queries/labels/label-handlers.ts";
 import { pgo } from "../queries/pprof/pgo.ts";
 import { QueryParameters } from "../request/query-parameters.ts";
@@ -23,18 +23,30 @@ type RouteHandler = (
   call: QueryCall,
 ) => Promise<string | Uint8Array | object | null>;
 
+/** Maps the paths that another service handles to handlers, which return encoded JSON. */
+export type AddonRoutes = Readonly<
+  Record<string, (parameters: QueryParameters, call: AddonCall) => Promise<Uint8Array>>
+>;
+
 /**
  * Registers the query routes for older clients and scripts. The handlers throw on failure and rely
  * on the server to turn the error into a JSON response.
  */
-export function registerRenderRoutes(app: FastifyInstance, frontend: QueryFrontend): void {
+export function registerRenderRoutes(
+  app: FastifyInstance,
+  frontend: QueryFrontend,
+  added: AddonRoutes = {},
+): void {
   const routes: readonly (readonly [path: string, handler: RouteHandler, type?: string])[] = [
     ["/pyroscope/render", renderInFormat],
     ["/pyroscope/render-diff", renderDiff],
     ["/pyroscope/label-values", listLabelValues],
-    ["/api/v1/changes", changes],
     ["/api/v1/query-progress", queryProgress],
     ["/api/v1/pgo", pgo, "application/octet-stream"],
+    ...Object.entries(added).map(([path, handle]): [string, RouteHandler] => [
+      path,
+      (_, parameters, call) => handle(parameters, addonCall(frontend, call)),
+    ]),
   ];
   for (const [path, handler, type = "application/json"] of routes) {
     app.get(path, needs("read"), (request, reply) => respond(frontend, { handler, type }, request, reply));

@@ -7,24 +7,14 @@ import {
   reportLineCosts,
   reportTopFunctions,
 } from "@hearth/analysis";
+import { analyzeFunctions, decodeUsage, totalsByService } from "@hearth/analysis/queries";
 import { assertNever } from "@hearth/errors";
-import {
-  compareAmounts,
-  compareProfiles,
-  explainPeak,
-  listFindings,
-  type Regression,
-} from "@hearth/findings";
+import { encodeResult } from "@hearth/formats/output/message";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
-import { encodeResult } from "../encode-result.ts";
-import { reportOutliers } from "./findings/outliers-response.ts";
-import { analyzeFunctions, decodeReduced, totalsByService } from "./functions/function-data.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import { decodeComparison } from "./aggregates/decode-comparison.ts";
 import { decodeHistory } from "./functions/decode-history.ts";
-import { decodeUsage } from "./usage/decode-usage.ts";
 import { mergeProfileLists } from "./profiles/profile-list.ts";
 
 /**
@@ -50,28 +40,6 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
   switch (task.type) {
     case "profile":
       return [method.analyzeProfile.output, analyzeFunctions(task.data, task.options)];
-    case "comparison": {
-      const { profileTypeId, options, selections, levelsAreTotals } = task;
-      // If the aggregates cover only some of the profiles, `whole` has the sums of all of them.
-      const whole = task.whole && decodeReduced(task.whole, options);
-      const sides = decodeComparison(task);
-      const version = sides.newVersion;
-      const isSameCode = version === undefined && !task.isOtherCode;
-      const { finding, ...rest } = compareProfiles(
-        sides,
-        { ...options, profileTypeId, version, isSameCode, levelsAreTotals },
-        whole,
-      );
-      return [
-        method.compareProfiles.output,
-        { ...rest, levelsAreTotals, ...(finding && { finding: { ...finding, ...selections } }) },
-      ];
-    }
-    case "peak": {
-      const { peak, inputs, prefixes, profileTypeId } = task;
-      const difference = inputs && compareAmounts(decodeComparison(inputs), { prefixes });
-      return [method.explainPeak.output, explainPeak(peak, difference, profileTypeId)];
-    }
     case "history": {
       const sums = decodeHistory(task.reports, task.names, task.times.grid.stepCount);
       return [
@@ -79,8 +47,6 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
         reportHistory(sums, task.times, isGauge(task.profileTypeId), task.estimates),
       ];
     }
-    case "outliers":
-      return [method.listOutliers.output, reportOutliers(task)];
     case "profile-list":
       return [method.listProfiles.output, mergeProfileLists(task.reports, task.maxProfiles)];
     case "line-costs": {
@@ -116,13 +82,6 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
           levelsAreTotals: task.levelsAreTotals,
         },
       ];
-    }
-    case "findings": {
-      const regressions = task.regressions.map((each) => ({
-        ...each,
-        record: JSON.parse(each.json) as Regression,
-      }));
-      return [method.listFindings.output, { findings: listFindings(regressions, task.nowMs) }];
     }
     default:
       return assertNever(task);

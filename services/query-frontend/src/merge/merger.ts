@@ -1,5 +1,9 @@
-import type { ChosenSides, Finding, LocatedPeak, Scan } from "@hearth/findings";
-import type { DetectionResult } from "@hearth/findings/service-contract";
+import {
+  functionBuffers,
+  type largestFunctions,
+  type Overview,
+  type overviewOf,
+} from "@hearth/analysis/queries";
 import type { EncodedResponse } from "@hearth/formats/output/message";
 import {
   type Clock,
@@ -16,26 +20,25 @@ import {
   type InputOf,
   type MemoryNeed,
   type MemoryPool,
+  type ModuleTask,
   type PoolTask,
+  type TaskModule,
   type TaskThreads,
   Threads,
   WorkerPool,
+  type WorkerTask,
 } from "@hearth/worker-pool";
 
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { PartialResults } from "../partial-results.ts";
 import { queryError } from "../query-errors.ts";
 import { OVERFLOW_WARNING, type QueryContext } from "../query-context.ts";
-import { analysisBuffers, type AnalysisTask, functionBuffers } from "./analysis-task.ts";
+import { analysisBuffers, type AnalysisTask } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
-import type { MeasureTask, ScanTask, SidesTask, DetectionTask } from "./findings/findings-responses.ts";
-import type { largestFunctions, Overview, overviewOf } from "./functions/function-data.ts";
-import type { EncodedLabelSets } from "./labels/label-responses.ts";
 import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
 import type * as mergeTasks from "./merge-worker.ts";
 import type { Overlap } from "./overlaps/find-overlaps.ts";
-import type { PeakTask } from "./usage/locate-peak.ts";
 
 export interface MergerSettings {
   /** A task runs on a worker thread if its estimated cost exceeds this threshold. */
@@ -62,6 +65,8 @@ export interface MergeCall extends QueryContext {
   /** The tenants being queried. There is always at least one. */
   readonly tenants: readonly string[];
 }
+
+type ModulePool = WorkerPool<Record<string, WorkerTask<unknown, unknown>>>;
 
 /**
  * How many merge tasks may be queued per worker thread. The queue is bounded because each waiting
@@ -97,6 +102,7 @@ export class Merger implements AsyncDisposable {
   readonly #pool: WorkerPool<typeof tasks>;
   readonly #shortPool: WorkerPool<typeof tasks>;
   readonly #analysisPool: WorkerPool<typeof analysisTasks>;
+  readonly #modulePools = new Map<TaskModule, ModulePool>();
   readonly #mainThread = new KeyedSemaphore({ perKey: 1, total: 1 });
   /** The time that merges have taken on the main thread since they last yielded. */
   #sliceMs = 0;
@@ -158,10 +164,14 @@ export class Merger implements AsyncDisposable {
    * Starts a thread for an upcoming analysis, so that the thread loads its code while the backends
    * are still reading blocks.
    */
-  warmUpAnalysis(): void {
+  warmUpAnalysis(module?: TaskModule): void {
     if (this.#threads.count > 0) return;
+    const { signal } = new AbortController();
+    const started = module
+      ? this.#poolOf(module).run("warmUp", undefined, [], signal)
+      : this.#analysisPool.run("warmUp", undefined, [], signal);
     // If the thread cannot start, the analysis itself reports the error.
-    this.#analysisPool.run("warmUp", undefined, [], new AbortController().signal).catch(() => {});
+    started.catch(() => {});
   }
 
   /** Builds a response of `hearth.v1.AnalysisService`, always on a worker thread. */
@@ -196,49 +206,37 @@ export class Merger implements AsyncDisposable {
     return this.#runAnalysis("largest", input, functionBuffers(input.data), call);
   }
 
-  /** Detects changes in services' totals. These are copied, because a call may use them again. */
-  detectChanges(task: DetectionTask, call: MergeCall): Promise<DetectionResult> {
-    const input = { task, maxBytes: this.#settings.maxResponseBytes };
-    return this.#analyze(task.usage.reports, call, (signal, fairnessKey) =>
-      this.#analysisPool.run("detect", input, [], signal, fairnessKey),
-    );
-  }
-
-  /** Sums up the versions of each service in a hash. */
-  versions(reports: EncodedLabelSets, call: MergeCall): Promise<Map<string, string>> {
-    return this.#runAnalysis("versions", reports, reports, call);
-  }
-
   /** Matches the programs that an eBPF profiler has recorded with those of other sources. */
   overlaps(reports: Record<"ebpf" | "preferred", Uint8Array[]>, call: MergeCall): Promise<Overlap[]> {
     return this.#runAnalysis("overlaps", reports, [...reports.ebpf, ...reports.preferred], call);
   }
 
-  /** Finds the label values that account for a peak. */
-  peak(task: PeakTask, call: MergeCall): Promise<LocatedPeak> {
-    return this.#runAnalysis("peak", task, [...task.a.reports, ...task.b.reports], call);
-  }
-
-  /** Picks the instances and times that a check for regressions can compare. */
-  sides(task: SidesTask, call: MergeCall): Promise<ChosenSides> {
-    return this.#runAnalysis("sides", task, [...task.a.reports, ...task.b.reports], call);
-  }
-
-  /** Compares the profiles of one pair of selections from {@link sides}. */
-  check(task: MeasureTask, call: MergeCall): Promise<Finding> {
-    return this.#runAnalysis("check", task, [...task.inputs.a.aggregates, ...task.inputs.b.aggregates], call);
-  }
-
-  /** Finds the times at which the shares of one version's functions changed. */
-  scan(task: ScanTask, call: MergeCall): Promise<Scan> {
-    return this.#runAnalysis("scan", task, task.aggregates, call);
+  /** Runs a task of another service, with the limits of our own analyses. */
+  runTask(module: TaskModule, task: ModuleTask, call: MergeCall): Promise<unknown> {
+    const { name, input, buffers, copiesBuffers } = task;
+    return this.#analyze(buffers, call, (signal, fairnessKey) =>
+      this.#poolOf(module).run(name, input, copiesBuffers ? [] : ownBuffers(buffers), signal, fairnessKey),
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    for (const pool of this.#modulePools.values()) await pool[Symbol.asyncDispose]();
     await this.#analysisPool[Symbol.asyncDispose]();
     await this.#shortPool[Symbol.asyncDispose]();
     await this.#pool[Symbol.asyncDispose]();
     if (!this.#deps.mergeThreads) await this.#threads[Symbol.asyncDispose]();
+  }
+
+  #poolOf(module: TaskModule): ModulePool {
+    const { entry, memoryPerByte: perByte, flatTasks } = module;
+    const maxQueued = (this.#settings.mergeWorkers || 1) * TASKS_WAITING_PER_THREAD;
+    const predict = ({ name }: { name: string }, inputBytes: number) =>
+      needOf(inputBytes, perByte[name] ?? DEFAULT_MEMORY_PER_BYTE, flatTasks.includes(name));
+    const pool: ModulePool =
+      this.#modulePools.get(module) ??
+      new WorkerPool({ endsAbandonedTasks: true, entry, maxQueued, predict }, this.#threads);
+    this.#modulePools.set(module, pool);
+    return pool;
   }
 
   /** Runs a task of `analysis-worker.ts`, and moves the `buffers` of its input to the thread. */
@@ -334,27 +332,26 @@ function ownBuffers(buffers: readonly Uint8Array[]): ArrayBuffer[] {
 type Task = PoolTask<typeof mergeTasks> | PoolTask<typeof analysisTasks>;
 
 /**
- * The memory for the objects of a result, per byte of input. `perFlatByte` is for the tasks of
- * {@link isFlat}. There is a maximum, because the number of nodes in a result is limited.
+ * The memory for the objects of a result, per byte of input. `perFlatByte` is for results that are
+ * mostly arrays of numbers. There is a maximum, because the number of nodes in a result is limited.
  */
 const RESULT_OBJECTS = { perByte: 24, perFlatByte: 8, maxBytes: 24 * 2 ** 20 };
+const DEFAULT_MEMORY_PER_BYTE = 12;
 
 /** Predicts the memory of a merge or an analysis from the size of its partial results. */
 function mergeNeed(task: Task, inputBytes: number): MemoryNeed {
-  const objectBytesPerByte = isFlat(task) ? RESULT_OBJECTS.perFlatByte : RESULT_OBJECTS.perByte;
-  const bytes =
-    memoryPerByte(task) * inputBytes + Math.min(objectBytesPerByte * inputBytes, RESULT_OBJECTS.maxBytes);
+  return needOf(inputBytes, memoryPerByte(task), task.name === "merge" && task.input.name === "flameGraph");
+}
+
+function needOf(inputBytes: number, perByte: number, isFlat: boolean): MemoryNeed {
+  const objectBytesPerByte = isFlat ? RESULT_OBJECTS.perFlatByte : RESULT_OBJECTS.perByte;
+  const bytes = perByte * inputBytes + Math.min(objectBytesPerByte * inputBytes, RESULT_OBJECTS.maxBytes);
   return { kind: "merge", bytes };
 }
 
 /** Tasks that only add up columns take less than those that build further trees from them. */
 function memoryPerByte({ name, input }: Task): number {
-  if (name === "analyze") return input.task.type === "comparison" ? 5 : 15;
+  if (name === "analyze") return 15;
   if (name === "merge" && (input.name === "flameGraph" || input.name === "strings")) return 5;
-  return ["round", "detect", "check", "scan"].includes(name) ? 5 : 12;
-}
-
-/** The results of these tasks are mostly arrays of numbers. */
-function isFlat({ name, input }: Task): boolean {
-  return name === "merge" ? input.name === "flameGraph" : name === "detect";
+  return name === "round" ? 5 : DEFAULT_MEMORY_PER_BYTE;
 }

@@ -7,7 +7,6 @@ import { rowsCostMs, samplesCostMs, type TimeSpan, kindOfLevel } from "@hearth/b
 import { SectionKind } from "@hearth/proto/hearth/block/v1";
 import type { Stepwise } from "@hearth/runtime";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
-import { MINUTE_MS } from "@hearth/runtime/time-units";
 import {
   chooseSamplingInterval,
   type LeafDryRun,
@@ -140,24 +139,6 @@ async function planFrom(
   };
   const plan = await choose();
   return plan.downsampling ? { ...plan, refine: choose } : plan;
-}
-
-/** Returns the earliest start (±1 minute) from which reading all row totals fits `budgetMs`. */
-export function* affordableStart(
-  blocks: readonly PlannedBlock[],
-  scope: QueryScope,
-  budgetMs: number,
-): Stepwise<number> {
-  const { range } = scope;
-  if ((yield* costOf(blocks, scope, "totals")) <= budgetMs) return range.startMs;
-  let [earlyMs, lateMs] = [range.startMs, range.endMs];
-  while (lateMs - earlyMs > MINUTE_MS) {
-    const startMs = Math.floor((earlyMs + lateMs) / 2);
-    const costMs = yield* costOf(blocks, { ...scope, range: { ...range, startMs } }, "totals");
-    if (costMs <= budgetMs) lateMs = startMs;
-    else earlyMs = startMs;
-  }
-  return lateMs;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { create } from "@bufbuild/protobuf";
+import type { SampleSelector } from "@hearth/analysis/selections";
 import { blockMetaToWire, readPackedBlocks } from "@hearth/block";
 import { deletionsOfBlock } from "@hearth/block/deletions";
 import { type BlockMeta, type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
@@ -11,7 +12,6 @@ import {
 import type { InvokeRequest } from "@hearth/proto/hearth/query/v1";
 import type { Stepwise } from "@hearth/runtime";
 import type { BlockToRead } from "./plan-query.ts";
-import type { SampleSelector } from "../request/sample-filter.ts";
 
 /** A block's metadata, together with the derived information that the query planner needs. */
 export interface PlannedBlock extends BlockToRead {

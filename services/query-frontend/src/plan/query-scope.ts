@@ -1,3 +1,4 @@
+import { type IdSelector, type Proration, selectsIds } from "@hearth/analysis/selections";
 import { type TimeSpan, DOWNSAMPLED_KINDS, kindOfLevel } from "@hearth/block";
 import { MAX_EFFECTIVE_DURATION_MS, NEIGHBOR_MS } from "@hearth/profile/cadence";
 import type { SectionKind } from "@hearth/proto/hearth/block/v1";
@@ -29,21 +30,6 @@ export interface QueryScope {
   readonly proration?: Proration | undefined;
   /** Whether backends probably buffer all rows of a leaf, to infer their durations. */
   readonly keepsRows?: boolean;
-}
-
-/**
- * Makes each profile count by the share of its duration that lies in this time span. `Proration` in
- * `query.proto` explains the optional fields.
- */
-export interface Proration extends TimeSpan {
-  /**
-   * A gauge's snapshots are weighted by the time that they cover, in this unit. See
-   * docs/concepts/charts.md#gauges.
-   */
-  readonly gaugeUnitMs: number;
-  readonly nowMs?: number;
-  readonly includesEnd?: boolean;
-  readonly countsWhole?: boolean;
 }
 
 /**
@@ -87,12 +73,6 @@ export function allowSubsamples(
   more: Partial<AllowedDownsampling> = {},
 ): AllowedDownsampling | undefined {
   return selectsIds(selector) ? undefined : { reads: "samples", hours: true, ...more };
-}
-
-type IdSelector = Partial<Record<"spanIds" | "traceIds" | "profileIds", readonly Uint8Array[]>>;
-
-export function selectsIds({ spanIds, traceIds, profileIds }: IdSelector = {}): boolean {
-  return [spanIds, traceIds, profileIds].some((ids) => ids?.length);
 }
 
 /** Leaves that buffer their rows are this many times smaller. */

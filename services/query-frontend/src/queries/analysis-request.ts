@@ -1,27 +1,17 @@
 /* What the methods of `AnalysisService` have in common: fields of requests, and how they run. */
 import { create, type DescMessage, type MessageShape } from "@bufbuild/protobuf";
 import type { AnalysisOptions } from "@hearth/analysis";
+import type { RequestedSelection, SampleSelection } from "@hearth/analysis/queries";
 import { InvalidArgumentError } from "@hearth/errors";
 import { allowedMaxNodes } from "@hearth/limits";
-import { AnalysisOptionsSchema, type SampleFilter } from "@hearth/proto/hearth/v1";
+import { AnalysisOptionsSchema } from "@hearth/proto/hearth/v1";
 import { preEncodedResponse } from "@hearth/rpc";
 
 import type { AnalysisTask } from "../merge/analysis-task.ts";
-import type { Proration } from "../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { filteredSelection, type SampleSelector } from "../request/sample-filter.ts";
-import { type Matcher, profileSelection } from "../request/selectors.ts";
-import type { QueryRange, RequestedTimes } from "../request/time-range.ts";
+import { filteredSelection } from "../request/sample-filter.ts";
+import { profileSelection } from "../request/selectors.ts";
 import { halfOpenRange } from "./usage/usage-query.ts";
-
-export interface SampleSelection {
-  /** Undefined if there is nothing to read. */
-  readonly range: QueryRange | undefined;
-  readonly matchers: readonly Matcher[];
-  readonly selector?: SampleSelector | undefined;
-  /** If set, each profile counts by the share of its duration that lies in the range. */
-  readonly proration?: Proration | undefined;
-}
 
 const DEFAULT_MAX_ROWS = 2000;
 /**
@@ -40,11 +30,7 @@ export function checkSearch(field: string, search: string): string {
 
 export function selectionOf(
   frontend: QueryFrontend,
-  request: RequestedTimes & {
-    readonly profileTypeId: string;
-    readonly labelSelector: string;
-    readonly filter?: SampleFilter | undefined;
-  },
+  request: RequestedSelection,
   call: QueryCall,
 ): SampleSelection {
   const { matchers } = profileSelection(request.profileTypeId, request.labelSelector || "{}");

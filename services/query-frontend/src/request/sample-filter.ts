@@ -1,3 +1,4 @@
+import type { SampleSelector } from "@hearth/analysis/selections";
 import { InvalidArgumentError } from "@hearth/errors";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { SampleFilter } from "@hearth/proto/hearth/v1";
@@ -6,17 +7,6 @@ import { checkCount, profileId, spanId, traceId } from "./sample-selector.ts";
 import type { Matcher } from "./selectors.ts";
 
 type Id = Uint8Array<ArrayBuffer>;
-
-/** The fields of the backends' `SampleSelector` that a `SampleFilter` can set. */
-export interface SampleSelector {
-  readonly withFunctions: string[];
-  readonly withoutFunctions: string[];
-  readonly profileIds: Id[];
-  readonly spanIds: Id[];
-  readonly traceIds: Id[];
-  /** Also looks for the IDs in the labels of series, not only where IDs are usually stored. */
-  readonly idsInLabels: true;
-}
 
 export interface FilteredSelection {
   readonly matchers: readonly Matcher[];
@@ -65,14 +55,6 @@ export function filteredSelection(all: readonly Matcher[], filter?: SampleFilter
  */
 export function profilesOf(selector: SampleSelector | undefined): Partial<SampleSelector> | undefined {
   return selector?.profileIds.length ? { profileIds: selector.profileIds, idsInLabels: true } : undefined;
-}
-
-/**
- * Tells whether a selector asks for spans or traces. Profiles don't record when within their
- * interval a span ran, so its cost can neither be cut to a range nor divided by one.
- */
-export function selectsSpans(selector: Partial<SampleSelector> | undefined): boolean {
-  return Boolean(selector?.spanIds?.length || selector?.traceIds?.length);
 }
 
 /**

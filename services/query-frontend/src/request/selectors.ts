@@ -1,4 +1,5 @@
-import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
+import { type Matcher, PROFILE_TYPE_LABEL } from "@hearth/analysis/selections";
 import { conditionFromWire } from "@hearth/block/deletions";
 import { InvalidArgumentError } from "@hearth/errors";
 import {
@@ -17,13 +18,14 @@ import {
 } from "@hearth/labels";
 import { LabelMatcherSchema, MatchType } from "@hearth/proto/hearth/metastore/v1";
 
+export {
+  HAS_STACK_TRACES,
+  type Matcher,
+  PROFILE_TYPE_LABEL,
+  SERVICE_NAME_LABEL,
+} from "@hearth/analysis/selections";
 export { parseProfileType, type ProfileType } from "@hearth/labels";
 
-/** A label matcher in the protobuf form that the metastore and the query backends expect. */
-export type Matcher = MessageInitShape<typeof LabelMatcherSchema>;
-
-export const PROFILE_TYPE_LABEL = "__profile_type__";
-export const SERVICE_NAME_LABEL = "service_name";
 const METRIC_NAME_LABEL = "__name__";
 
 const EXAMPLE_QUERY = 'process_cpu:cpu:nanoseconds:cpu:nanoseconds{service_name="my-service"}';
@@ -33,12 +35,6 @@ const EXAMPLE_QUERY = 'process_cpu:cpu:nanoseconds:cpu:nanoseconds{service_name=
  * legitimate query never needs this many.
  */
 const MAX_SELECTORS = 100;
-
-/**
- * Excludes the profiles that a tenant's sampling rules stripped of their stack traces at ingestion.
- * Only their totals are stored, with the label `__sampled__="true"`.
- */
-export const HAS_STACK_TRACES: Matcher = { name: "__sampled__", value: "true", type: MatchType.NOT_EQUAL };
 
 /** Selects profiles of one type. */
 export interface ProfileSelection {

@@ -1,22 +1,10 @@
+import type { QueryRange, RequestedTimes } from "@hearth/analysis/selections";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { QueryLimits } from "@hearth/limits";
 
 import type { QueryWarnings } from "../query-context.ts";
 
-/**
- * A time range in Unix milliseconds. Both ends are inclusive. A profile's time counts as its whole
- * millisecond, so that the profile is found at the time that results show for it.
- */
-export interface QueryRange {
-  readonly startMs: number;
-  readonly endMs: number;
-}
-
-/** The start and end of a request, in Unix milliseconds. 0 means that the client set none. */
-export interface RequestedTimes {
-  readonly start: bigint;
-  readonly end: bigint;
-}
+export type { QueryRange, RequestedTimes };
 
 /**
  * A request for exactly the lookback period starts slightly too early by the time that it arrives.

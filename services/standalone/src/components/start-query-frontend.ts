@@ -21,8 +21,8 @@ const QUERY_BACKEND = {
 };
 
 /**
- * Starts the query frontend and the services that run with it: findings (checks for regressions),
- * the tenant API, and the console (status APIs and operator pages).
+ * Starts the query frontend and the services that run with it: findings (comparisons, peaks and
+ * checks for regressions), the tenant API, and the console (status APIs and operator pages).
  */
 export async function startQueryFrontend(
   context: ProcessContext,
@@ -53,7 +53,7 @@ export async function startQueryFrontend(
       getBlocks: (request, signal) => metastore.index.getBlocks(request, { signal }),
       getTenant: (request, signal) => metastore.tenants.getTenant(request, { signal }),
     },
-    findings: findings.handlers,
+    addon: findings.handlers,
     tenantDeletions: context.tenantDeletions,
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
     queryThreads: ownBackend?.threads,

@@ -2,18 +2,22 @@ import type { PlanReader } from "../../execute/query-attempt.ts";
 import type { Query } from "../../execute/backend-calls.ts";
 import { mergeUsage, planSubset, type ProfileSubset } from "@hearth/analysis";
 import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
+import {
+  decodeUsage,
+  type EncodedAggregates,
+  type SampleSelection,
+  type UsageQuery,
+  type UsageReports,
+} from "@hearth/analysis/queries";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { AggregatesReport } from "@hearth/proto/hearth/query/v1";
 
 import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
-import type { EncodedAggregates } from "../../merge/aggregates/decode-aggregates.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { profilesOf } from "../../request/sample-filter.ts";
 import { HAS_STACK_TRACES } from "../../request/selectors.ts";
-import type { SampleSelection } from "../analysis-request.ts";
-import { decodeUsage, type UsageReports } from "../../merge/usage/decode-usage.ts";
-import { fetchUsage, type UsageQuery } from "../usage/usage-query.ts";
+import { fetchUsage } from "../usage/usage-query.ts";
 import type { QueryScope } from "../../plan/query-scope.ts";
 
 /**

@@ -1,28 +1,20 @@
-import { type JsonValue, toJson } from "@bufbuild/protobuf";
-import type { AnalysisOptions } from "@hearth/analysis";
 import { aggregateStepMs } from "@hearth/analysis/aggregate-layout";
-import { isGauge } from "@hearth/analysis/usage";
-import { InvalidArgumentError } from "@hearth/errors";
-import { BUILD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import {
-  type ComparedSelection,
-  ComparedSelectionSchema,
-  type CompareProfilesRequest,
-} from "@hearth/proto/hearth/v1";
+  type ComparisonInputs,
+  type ComparisonQuery,
+  oneStep,
+  type SampleSelection,
+} from "@hearth/analysis/queries";
+import { isGauge } from "@hearth/analysis/usage";
+import { BUILD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { joinEstimates } from "../../estimates.ts";
-import type { ComparisonInputs } from "../../merge/aggregates/decode-comparison.ts";
-import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { MergeCall } from "../../merge/merger.ts";
-import { allowSubsamples, selectsIds } from "../../plan/query-scope.ts";
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { selectsSpans } from "../../request/sample-filter.ts";
-import { optionsOf, type SampleSelection, selectionOf } from "../analysis-request.ts";
+import { allowSubsamples } from "../../plan/query-scope.ts";
+import type { QueryFrontend } from "../../query-frontend.ts";
 import { fetchReducedFunctions } from "../functions/functions-query.ts";
-import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
-import { fetchProratedSelection, fetchRateDuration, TOTALS_DIVISOR_MS } from "../usage/proration.ts";
-import { oneStep } from "../usage/usage-query.ts";
+import { fetchProratedSelection } from "../usage/proration.ts";
 import {
   fetchAggregates,
   fetchAggregateUsage,
@@ -40,18 +32,9 @@ const SMALL_SIDE_SAMPLES = 85_000;
  */
 const MIN_RETAINED_SAMPLES = 12_000;
 
-export interface ComparisonQuery {
-  readonly profileTypeId: string;
-  /** The matchers of each side must select the profile type. */
-  readonly a: SampleSelection;
-  readonly b: SampleSelection;
-  /** Asks for lists and graphs. A caller that needs only the `Finding` leaves it out. */
-  readonly options?: AnalysisOptions;
-}
-
 /**
- * Fetches what `decodeComparison` needs to compare two selections. All comparisons start here, so
- * that the same two selections always give the same numbers.
+ * Fetches the aggregates and totals of two selections. All comparisons start here, so that the same
+ * two selections always give the same numbers.
  */
 export async function fetchComparison(
   frontend: QueryFrontend,
@@ -152,47 +135,4 @@ function fetchEstimates(
 
 function lengthOf({ range }: SampleSelection): number {
   return range ? range.endMs + 1 - range.startMs : 0;
-}
-
-/** Fetches the inputs of `CompareProfiles`. The query limits apply to each side separately. */
-export async function fetchComparisonTask(
-  frontend: QueryFrontend,
-  request: CompareProfilesRequest,
-  call: QueryCall,
-): Promise<AnalysisTask> {
-  if (!request.a || !request.b) {
-    throw new InvalidArgumentError(
-      'a comparison needs two sides: set "a" and "b", each with labelSelector, start and end',
-    );
-  }
-  const { profileTypeId, filter } = request;
-  const asked = optionsOf(frontend, call, request.options);
-  const a = selectionOf(frontend, { ...request.a, profileTypeId, filter }, call);
-  const b = selectionOf(frontend, { ...request.b, profileTypeId, filter }, call);
-  const options = { ...asked, prefixes: await fetchOwnCodePrefixes(frontend, call) };
-  // A span has no rate, and both sides need the same unit.
-  const levelsAreTotals = selectsSpans(a.selector) || selectsSpans(b.selector);
-  // The rates of a version are based on the time in which it ran, not on the whole range.
-  const divisorOf = async ({ range, matchers, selector }: SampleSelection) =>
-    matchers.some(({ name = "" }) => VERSION_LABELS.includes(name)) || selectsIds(selector)
-      ? undefined
-      : (await fetchRateDuration(frontend, range, call)).divisorMs;
-  const [inputs, ...divisorsMs] = await Promise.all([
-    fetchComparison(frontend, { profileTypeId, a, b, options }, call),
-    ...[a, b].map(async (side) => (levelsAreTotals ? TOTALS_DIVISOR_MS : await divisorOf(side))),
-  ]);
-  const selections = { a: selectionJson(request.a), b: selectionJson(request.b) };
-  return {
-    type: "comparison",
-    ...inputs,
-    divisorsMs,
-    levelsAreTotals,
-    selections,
-    options,
-    isOtherCode: request.isOtherCode,
-  };
-}
-
-function selectionJson(selection: ComparedSelection): JsonValue {
-  return toJson(ComparedSelectionSchema, selection);
 }

@@ -6,11 +6,11 @@
  * from the overview, and the backends apply it to their parts of the tree.
  */
 import type { AnalysisOptions, Graphs } from "@hearth/analysis";
+import type { FunctionData, Overview, ReducedFunctions } from "@hearth/analysis/queries";
 import { type TreeReport, TreeView } from "@hearth/proto/hearth/query/v1";
 import type { AnalyzeProfileRequest } from "@hearth/proto/hearth/v1";
 
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
-import type { FunctionData, Overview, ReducedFunctions } from "../../merge/functions/function-data.ts";
 import type { MergeCall } from "../../merge/merger.ts";
 import type { AllowedDownsampling } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";

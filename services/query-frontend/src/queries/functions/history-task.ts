@@ -1,4 +1,5 @@
 import type { HistoryTimes } from "@hearth/analysis";
+import { selectsSpans } from "@hearth/analysis/queries";
 import { gaugeUnitOf, stepFor } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { GetFunctionHistoryRequest } from "@hearth/proto/hearth/v1";
@@ -14,7 +15,6 @@ import {
   filteredSelection,
   functionNames,
   profilesOf,
-  selectsSpans,
 } from "../../request/sample-filter.ts";
 import { HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
 import { fetchRateDuration, fetchTotalUsage, withProration, prorationOf } from "../usage/proration.ts";

@@ -1,4 +1,5 @@
 import type { Estimate } from "@hearth/analysis/estimate";
+import type { FunctionData } from "@hearth/analysis/queries";
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, formatProfileType } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
@@ -15,7 +16,6 @@ import {
   profileSelection,
 } from "../../request/selectors.ts";
 import { fetchLabelValues } from "../labels/label-queries.ts";
-import type { FunctionData } from "../../merge/functions/function-data.ts";
 import { fetchRateDuration, withProration } from "../usage/proration.ts";
 import { fetchFunctions } from "./functions-query.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";

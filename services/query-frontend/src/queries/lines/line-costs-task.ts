@@ -1,3 +1,4 @@
+import { oneStep, type SampleSelection } from "@hearth/analysis/queries";
 import { SOURCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { GetLineCostsRequest } from "@hearth/proto/hearth/v1";
@@ -6,8 +7,8 @@ import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { HAS_STACK_TRACES } from "../../request/selectors.ts";
-import { type SampleSelection, selectionOf } from "../analysis-request.ts";
-import { fetchUsage, oneStep } from "../usage/usage-query.ts";
+import { selectionOf } from "../analysis-request.ts";
+import { fetchUsage } from "../usage/usage-query.ts";
 import { allowSubsamples } from "../../plan/query-scope.ts";
 import { fetchProratedSelection } from "../usage/proration.ts";
 

@@ -1,4 +1,5 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { selectsIds } from "@hearth/analysis/queries";
 import { InvalidArgumentError } from "@hearth/errors";
 import { allowedProfileMaxNodes } from "@hearth/limits";
 import { ProfileSchema } from "@hearth/proto/google/v1";
@@ -10,7 +11,6 @@ import type { Encoding } from "@hearth/runtime";
 
 import type { MergeCall } from "../../merge/merger.ts";
 import type { PprofHeader, PprofInput } from "../../merge/pprof/merge-pprof.ts";
-import { selectsIds } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { sampleSelector } from "../../request/sample-selector.ts";
 import { type Matcher, profileSelection, type ProfileType } from "../../request/selectors.ts";

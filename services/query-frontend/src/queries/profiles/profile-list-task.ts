@@ -1,10 +1,11 @@
+import { selectsSpans } from "@hearth/analysis/queries";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { ListProfilesRequest } from "@hearth/proto/hearth/v1";
 
 import { sectionsFor } from "../../plan/planned-blocks.ts";
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { type FilteredSelection, filteredSelection, selectsSpans } from "../../request/sample-filter.ts";
+import { type FilteredSelection, filteredSelection } from "../../request/sample-filter.ts";
 import { labelMatchers, HAS_STACK_TRACES, profileSelection } from "../../request/selectors.ts";
 import { overlapWith } from "../usage/proration.ts";
 import { halfOpenRange } from "../usage/usage-query.ts";

@@ -1,4 +1,5 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import type { Proration } from "@hearth/analysis/queries";
 import type { SampleSelectorSchema, TreeQuerySchema, TreeReport } from "@hearth/proto/hearth/query/v1";
 import { type Round, SKETCH_MARGIN } from "@hearth/tree";
 
@@ -8,7 +9,7 @@ import type { QueryFrontend } from "../../query-frontend.ts";
 import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
 import type { QueryRange } from "../../request/time-range.ts";
 import type { PlanReader } from "../../execute/query-attempt.ts";
-import { allowSubsamples, type AllowedDownsampling, type Proration } from "../../plan/query-scope.ts";
+import { allowSubsamples, type AllowedDownsampling } from "../../plan/query-scope.ts";
 
 /** Selects samples. Profiles whose stacks were removed at ingestion are always left out. */
 export interface TreeSelection {

@@ -1,4 +1,5 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { selectsIds } from "@hearth/analysis/queries";
 import { formatProfileType } from "@hearth/labels";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { isGauge } from "@hearth/labels/known-types";
@@ -9,7 +10,6 @@ import { preEncodedResponse } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
 import { SAMPLE_SECTIONS, TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
-import { selectsIds } from "../../plan/query-scope.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { callSite, frameFilter } from "../../request/sample-selector.ts";
 import { queriedRange, queriedStepMs, wholeSteps } from "../../request/time-range.ts";

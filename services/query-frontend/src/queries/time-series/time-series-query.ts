@@ -1,3 +1,4 @@
+import type { Proration } from "@hearth/analysis/queries";
 import { GAUGE_UNIT_MS } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
@@ -10,7 +11,7 @@ import type { Aggregation } from "../../merge/time-series/time-series.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
 import { checkPointCount, type QueryRange } from "../../request/time-range.ts";
 import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
-import { allowSubsamples, type AllowedDownsampling, type Proration } from "../../plan/query-scope.ts";
+import { allowSubsamples, type AllowedDownsampling } from "../../plan/query-scope.ts";
 
 /** We limit the `group_by` labels, because each has to be looked up in every series. */
 const MAX_GROUP_LABELS = 1000;

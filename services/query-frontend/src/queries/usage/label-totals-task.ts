@@ -1,3 +1,4 @@
+import { selectsSpans, TOTALS_DIVISOR_MS } from "@hearth/analysis/queries";
 import { isGauge } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import { formatProfileType } from "@hearth/labels";
@@ -6,9 +7,9 @@ import type { GetLabelTotalsRequest } from "@hearth/proto/hearth/v1";
 
 import type { AnalysisTask } from "../../merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { filteredSelection, selectsSpans } from "../../request/sample-filter.ts";
+import { filteredSelection } from "../../request/sample-filter.ts";
 import { labelMatchers, parseProfileType, PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
-import { fetchRateDuration, TOTALS_DIVISOR_MS, withProration } from "./proration.ts";
+import { fetchRateDuration, withProration } from "./proration.ts";
 import { fetchUsage, halfOpenRange } from "./usage-query.ts";
 
 const DEFAULT_MAX_VALUES = 100;

@@ -3,6 +3,16 @@
  * docs/concepts/charts.md.
  */
 import {
+  decodeUsage,
+  gridOver,
+  oneStep,
+  type Proration,
+  type RateDuration,
+  selectsIds,
+  selectsSpans,
+  type UsageQuery,
+} from "@hearth/analysis/queries";
+import {
   GAUGE_UNIT_MS,
   gaugeUnitOf,
   isGauge,
@@ -15,23 +25,14 @@ import { DEFAULT_INTERVAL_MS, MAX_EFFECTIVE_DURATION_MS } from "@hearth/profile/
 
 import { QueryWarnings } from "../../query-context.ts";
 import type { MergeCall } from "../../merge/merger.ts";
-import { decodeUsage } from "../../merge/usage/decode-usage.ts";
 import { TIME_SERIES_SECTIONS } from "../../plan/planned-blocks.ts";
-import { selectsIds, type Proration } from "../../plan/query-scope.ts";
 import { queryError } from "../../query-errors.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
-import { selectsSpans } from "../../request/sample-filter.ts";
 import type { QueryRange } from "../../request/time-range.ts";
-import { fetchUsage, gridOver, oneStep, type UsageQuery } from "./usage-query.ts";
+import { fetchUsage } from "./usage-query.ts";
 
 /** A range that ends at most this long ago was meant to end now. */
 const PRESENT_MS = 60_000;
-
-/** Levels are per second, so with this divisor, a level equals its total. */
-export const TOTALS_DIVISOR_MS = 1000;
-
-/** The start and the length of the time that rates are divided by. */
-type RateDuration = Record<"ratesFromMs" | "divisorMs", number>;
 
 /** Counts the part of each profile that lies in the range. */
 export function prorationOf({ startMs, endMs }: QueryRange): Proration {

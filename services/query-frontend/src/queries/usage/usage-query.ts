@@ -1,33 +1,14 @@
+import { gridOver, selectsIds, type UsageQuery, type UsageReports } from "@hearth/analysis/queries";
 import { MAX_CHART_STEPS, type TimeGrid } from "@hearth/analysis/usage";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { MergeCall } from "../../merge/merger.ts";
-import type { UsageReports } from "../../merge/usage/decode-usage.ts";
 import { sectionsFor, SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";
-import { type QueryScope, selectsIds, type AllowedDownsampling } from "../../plan/query-scope.ts";
+import type { AllowedDownsampling } from "../../plan/query-scope.ts";
 import { allowedRange, type QueryFrontend } from "../../query-frontend.ts";
-import type { SampleSelector } from "../../request/sample-filter.ts";
-import { type Matcher, HAS_STACK_TRACES } from "../../request/selectors.ts";
+import { HAS_STACK_TRACES } from "../../request/selectors.ts";
 import type { QueryRange, RequestedTimes } from "../../request/time-range.ts";
 
-export interface UsageQuery extends Pick<QueryScope, "proration" | "wholeSums"> {
-  /** Undefined if there is nothing to read. */
-  readonly range: QueryRange | undefined;
-  readonly matchers: readonly Matcher[];
-  /** The time steps. The default steps are short enough to reveal periods without profiles. */
-  readonly grid?: TimeGrid;
-  readonly groupBy?: readonly string[];
-  /** The profile type whose totals are also reported for each label value. */
-  readonly talliedType?: string;
-  /** Whether to group by instance. See `UsageQuery` in `query.proto`. */
-  readonly byInstance?: boolean;
-  /** Whether to count the stored sample values, which rules out reading summed rows. */
-  readonly countsValues?: boolean;
-  /** If set, only the selected samples are measured, in the profiles that have any. */
-  readonly selector?: Partial<SampleSelector> | undefined;
-}
-
-const DEFAULT_STEP_COUNT = 720;
 /**
  * Limits the leaves (backend calls) of a query by instance. Each one reports all time steps of
  * hundreds of instances, which can take 4 MB.
@@ -88,18 +69,6 @@ export async function fetchUsage(
   );
   const encoded = reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : []));
   return { reports: encoded, grid, gaugeUnitMs: proration?.gaugeUnitMs };
-}
-
-/** Returns a grid with a single step, for callers that need only totals, times and intervals. */
-export function oneStep(range: QueryRange | undefined): TimeGrid {
-  return gridOver(range, 1);
-}
-
-export function gridOver(
-  { startMs, endMs }: QueryRange = { startMs: 0, endMs: 0 },
-  stepCount = DEFAULT_STEP_COUNT,
-): TimeGrid {
-  return { startMs, stepMs: (endMs + 1 - startMs) / stepCount, stepCount };
 }
 
 /** Says which downsampled data the query may read, or returns undefined if none can. */

@@ -1,6 +1,7 @@
 import { fromBinary } from "@bufbuild/protobuf";
-import type { LabeledUsage, LabelTally, Recording, TimeGrid } from "@hearth/analysis/usage";
 import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
+
+import type { LabeledUsage, LabelTally, Recording, TimeGrid } from "../usage/index.ts";
 
 /** Encoded `UsageReport` messages (totals of profiles over time), and their shared time steps. */
 export interface UsageReports {

@@ -1,22 +1,24 @@
 import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
-import { isGauge, isWaiting } from "@hearth/analysis/usage";
+import {
+  decodeUsage,
+  type Matcher,
+  oneStep,
+  type SampleSelection,
+  selectsSpans,
+  type UsageQuery,
+} from "@hearth/analysis/queries";
+import { isGauge, isWaiting, mergeUsage } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { LabelChange } from "@hearth/findings";
 import { choosePeriods, gridAround, type Period } from "@hearth/findings/periods";
-import { formatProfileType } from "@hearth/labels";
+import { formatProfileType, parseProfileType } from "@hearth/labels";
 import { literalPattern } from "@hearth/labels/literal-pattern";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ExplainPeakRequest } from "@hearth/proto/hearth/v1";
 
-import type { AnalysisTask } from "../../merge/analysis-task.ts";
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import { selectsSpans } from "../../request/sample-filter.ts";
-import { type Matcher, parseProfileType } from "../../request/selectors.ts";
-import { type SampleSelection, selectionOf } from "../analysis-request.ts";
-import { fetchComparison } from "../aggregates/comparison-query.ts";
-import { fetchOwnCodePrefixes } from "../functions/own-code-prefixes.ts";
-import { fetchUsage, oneStep } from "../usage/usage-query.ts";
-import { fetchRateDuration, fetchTotalUsage, withProration } from "../usage/proration.ts";
+import type { FindingsCall } from "../findings-call.ts";
+import type { ExplanationTask } from "../tasks/analysis-responses.ts";
+import { runTask } from "../tasks/run-task.ts";
 
 /**
  * Matches the samples that have no label for their endpoint (kind of request), like `span_name`.
@@ -32,37 +34,39 @@ const NO_ENDPOINT = ENDPOINT_LABELS.map((name) => ({ name, type: MatchType.EQUAL
  *   within the range, or if the request selects a span or trace.
  */
 export async function fetchPeakTask(
-  frontend: QueryFrontend,
   request: ExplainPeakRequest,
-  call: QueryCall,
-): Promise<AnalysisTask> {
-  const selection = selectionOf(frontend, request, call);
+  call: FindingsCall,
+): Promise<ExplanationTask> {
+  const selection = call.parseSelection(request);
   if (selectsSpans(selection.selector)) {
     throw new InvalidArgumentError(
       "a span or trace has no peak, because profiles don't record when it ran; remove its id from the selection",
     );
   }
   const profileTypeId = formatProfileType(parseProfileType(request.profileTypeId));
-  const task = { type: "peak", profileTypeId } as const;
-  const periods = await fetchPeriods(frontend, selection, request, call);
+  const task = { profileTypeId };
+  const periods = await fetchPeriods(selection, request, call);
   if (!periods) return task;
 
   const fetchSide = async (period: Period) => {
     const side = during(period, selection);
     const query = {
-      ...withProration(frontend, side),
+      ...call.withProration(side),
       grid: oneStep(side.range),
       talliedType: profileTypeId,
     };
     const [usage, { divisorMs }] = await Promise.all([
-      fetchUsage(frontend, query, call),
-      fetchRateDuration(frontend, side.range, call),
+      call.fetchUsage(query),
+      call.fetchRateDuration(side.range),
     ]);
     return { ...usage, divisorMs };
   };
   const [a, b] = await Promise.all([fetchSide(periods.a), fetchSide(periods.b)]);
   const isSelected = request.windowEnd > 0n;
-  const peak = await frontend.merger.peak({ profileTypeId, periods, a, b, isSelected }, call);
+  const peak = await runTask(call, "peak", { profileTypeId, periods, a, b, isSelected }, [
+    ...a.reports,
+    ...b.reports,
+  ]);
   if (!peak.isUnusual) return { ...task, peak };
 
   const narrowed = { ...selection, matchers: [...selection.matchers, ...peak.labels.map(matcherOf)] };
@@ -71,18 +75,13 @@ export async function fetchPeakTask(
     isGauge(profileTypeId) && peak.labels.some((label) => label.isNew && !label.isSampleLabel);
   const sides = { a: during(periods.a, isNewHeap ? selection : narrowed), b: during(periods.b, narrowed) };
   const [inputs, prefixes] = await Promise.all([
-    fetchComparison(frontend, { profileTypeId, ...sides }, call),
-    fetchOwnCodePrefixes(frontend, call),
+    call.fetchComparison({ profileTypeId, ...sides }),
+    call.fetchOwnCodePrefixes(),
   ]);
   return { ...task, peak, inputs: { ...inputs, divisorsMs: [a.divisorMs, b.divisorMs] }, prefixes };
 }
 
-async function fetchPeriods(
-  frontend: QueryFrontend,
-  selection: SampleSelection,
-  request: ExplainPeakRequest,
-  call: QueryCall,
-) {
+async function fetchPeriods(selection: SampleSelection, request: ExplainPeakRequest, call: FindingsCall) {
   const asked = windowOf(request);
   if (!selection.range) return undefined;
   // The tenant's limits may have shortened the range.
@@ -96,18 +95,17 @@ async function fetchPeriods(
   const grid = gridAround(range, window, gauge);
   const around = { startMs: grid.startMs, endMs: Math.round(grid.startMs + grid.stepCount * grid.stepMs) };
   const query = { ...during(around, selection), grid };
-  const usage = await fetchTotalUsage(frontend, query, call);
+  // One group is small enough to decode on the main thread.
+  const fetchTotal = async (own: UsageQuery) =>
+    mergeUsage(decodeUsage(await call.fetchUsage(own)).groups, grid);
+  const usage = await fetchTotal(query);
   const options = { grid, window, isGauge: gauge };
   const periods = choosePeriods(usage, options);
   if (window || !periods || !isWaiting(request.profileTypeId)) return periods;
 
   // A thread that waits in a request instead of in its pool leaves the total waiting time as it
   // was. So we search the samples that have an endpoint, if there are any.
-  const rest = await fetchTotalUsage(
-    frontend,
-    { ...query, matchers: [...query.matchers, ...NO_ENDPOINT] },
-    call,
-  );
+  const rest = await fetchTotal({ ...query, matchers: [...query.matchers, ...NO_ENDPOINT] });
   if (rest.total >= usage.total) return periods;
   const sums = usage.sums.map((sum, step) => Math.max(0, sum - rest.sums[step]!));
   return { ...(choosePeriods({ ...usage, sums }, options) ?? periods), noise: periods.noise };

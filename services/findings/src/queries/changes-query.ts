@@ -1,31 +1,46 @@
+import {
+  gridOver,
+  type Matcher,
+  PROFILE_TYPE_LABEL,
+  type QueryRange,
+  SERVICE_NAME_LABEL,
+  type UsageQuery,
+} from "@hearth/analysis/queries";
 import { isGauge, MAX_CHART_STEPS, type TimeGrid } from "@hearth/analysis/usage";
 import { WORKLOAD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import type { ScanIntervals } from "@hearth/findings";
 import { CHECKED_TYPES } from "@hearth/findings/checked-types";
-import type { ChangesQuery, ChangesRequest, ServiceTotals } from "@hearth/findings/service-contract";
-import { formatProfileType, isClassicLabelName } from "@hearth/labels";
+import { formatProfileType, isClassicLabelName, parseProfileType } from "@hearth/labels";
 import { commonTypeId } from "@hearth/labels/known-types";
 import { literalPattern } from "@hearth/labels/literal-pattern";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { Encoding } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
-import { fetchOverlaps } from "../../execute/overlaps.ts";
-import { LABEL_SECTIONS } from "../../plan/planned-blocks.ts";
-import type { QueryRange } from "../../request/time-range.ts";
-import { SourcePreference } from "../../query-context.ts";
-import { fetchSeries } from "../labels/label-queries.ts";
-import { fetchUsage, gridOver, halfOpenRange, type UsageQuery } from "../usage/usage-query.ts";
-import type { DetectionTask } from "../../merge/findings/findings-responses.ts";
-import { fetchRateDuration, withProration } from "../usage/proration.ts";
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
-import {
-  labelMatchers,
-  type Matcher,
-  parseProfileType,
-  PROFILE_TYPE_LABEL,
-  SERVICE_NAME_LABEL,
-} from "../../request/selectors.ts";
+import type { FindingsCall } from "../findings-call.ts";
+import type { DetectionResult, DetectionTask, KnownResults } from "../tasks/findings-responses.ts";
+import { FINDINGS_TASKS, runTask } from "../tasks/run-task.ts";
+
+/** See `hearth.v1.ListChangesRequest`. */
+export interface ChangesRequest {
+  readonly profileTypeId?: string;
+  readonly labelSelector?: string;
+  readonly serviceName?: string;
+  readonly start?: bigint;
+  readonly end?: bigint;
+  readonly maxServices?: number;
+  readonly includePoints?: boolean;
+  readonly skipChecks?: boolean;
+  readonly skipLevels?: boolean;
+  /** Without a profile type, whether a heap is listed even if it has no regression. */
+  readonly listsHeaps?: boolean;
+}
+
+export interface ServiceTotals {
+  readonly isEmpty: boolean;
+  /** Finds the changes in the totals, joins them with known results, and lists the due checks. */
+  detectChanges(known: KnownResults, scans: ScanIntervals): Promise<DetectionResult>;
+}
 
 /** The queries behind `ListChanges`, which detects changes in the usage of services. */
 interface Plan {
@@ -54,30 +69,28 @@ const OPERATORS: Readonly<Partial<Record<MatchType, string>>> = {
  * query length limit applies to the period and to the history separately. For a short period, we
  * fetch as much data as for the default period, so that zooming in does not alter the reported
  * changes.
+ *
+ * @throws {InvalidArgumentError} if the request is malformed, or exceeds a limit.
  */
-export function planChanges(frontend: QueryFrontend, request: ChangesRequest, call: QueryCall): ChangesQuery {
-  const { maxQueryLengthMs, maxQueryLookbackMs } = frontend.limitsFor(call.tenants);
-  const nowMs = Math.floor(frontend.clock.nowMs());
+export function planChanges(request: ChangesRequest, call: FindingsCall): ChangesQuery {
+  const { maxQueryLengthMs, maxQueryLookbackMs } = call.limits;
+  const nowMs = Math.floor(call.clock.nowMs());
   const chosenType =
     request.profileTypeId && commonTypeId(formatProfileType(parseProfileType(request.profileTypeId)));
-  const selected = labelMatchers([request.labelSelector || "{}"], "parsing label selector");
+  const selected = call.parseMatchers(request.labelSelector || "{}");
   const types = chosenType
     ? { type: MatchType.EQUAL, value: chosenType }
     : { type: MatchType.REGEX, value: CHECKED_TYPES };
   const defaultPeriodMs = Math.min(DEFAULT_PERIOD_MS, maxQueryLengthMs || Infinity);
   const end = request.end || BigInt(nowMs);
-  const period = halfOpenRange(
-    frontend,
-    { start: request.start || end - BigInt(defaultPeriodMs), end },
-    call,
-  );
+  const period = call.parseRange({ start: request.start || end - BigInt(defaultPeriodMs), end });
   const { grid, periodSteps } = planGrid(period ?? { startMs: nowMs, endMs: nowMs }, defaultPeriodMs);
   const oldestMs = maxQueryLookbackMs > 0 ? nowMs - maxQueryLookbackMs : -Number.MAX_SAFE_INTEGER;
   const { serviceName = "", includePoints = false, maxServices = 0, listsHeaps = false } = request;
   const matchers = [...selected, { name: PROFILE_TYPE_LABEL, ...types }];
   const typeLabels = chosenType ? [] : [PROFILE_TYPE_LABEL];
-  return new PlannedChanges(frontend, call, {
-    displayedQuery: withProration(frontend, {
+  return new ChangesQuery(call, {
+    displayedQuery: call.withProration({
       range: request.skipLevels ? undefined : period,
       matchers,
       // A gauge's time-weighted mean is taken over the steps of a chart. A rate needs only one
@@ -105,70 +118,55 @@ export function planChanges(frontend: QueryFrontend, request: ChangesRequest, ca
   });
 }
 
-class PlannedChanges implements ChangesQuery {
+/** Reads the totals of the profiles that a request selects, but none of their samples. */
+export class ChangesQuery {
+  /** Undefined if there is nothing to read. */
   readonly range: QueryRange | undefined;
+  /** The matchers that narrow down a service's series, such as `region="eu"`. */
   readonly matchers: readonly string[];
-  readonly #frontend: QueryFrontend;
-  readonly #call: QueryCall;
+  readonly #call: FindingsCall;
   readonly #plan: Plan;
 
-  constructor(frontend: QueryFrontend, call: QueryCall, plan: Plan) {
+  constructor(call: FindingsCall, plan: Plan) {
     this.range = plan.query.range;
     this.matchers = plan.options.matchers;
-    this.#frontend = frontend;
     this.#call = call;
     this.#plan = plan;
   }
 
+  /** Restricts the query to one service, which is then evaluated without the other services. */
   forService(serviceName: string): ChangesQuery {
     const { query, options } = this.#plan;
     const matcher = { name: SERVICE_NAME_LABEL, type: MatchType.EQUAL, value: serviceName };
-    return new PlannedChanges(this.#frontend, this.#call, {
+    return new ChangesQuery(this.#call, {
       ...this.#plan,
       query: { ...query, matchers: [...query.matchers, matcher] },
       options: { ...options, serviceName },
     });
   }
 
+  /** @param format - the encoding of a `ListChanges` response, if one is needed. */
   async fetchTotals(format?: Encoding): Promise<ServiceTotals> {
-    const [frontend, call, { query, options }] = [this.#frontend, this.#call, this.#plan];
-    const totals = format
-      ? await this.#fetchForResponse()
-      : { usage: await fetchUsage(frontend, query, call) };
+    const [call, { query, options }] = [this.#call, this.#plan];
+    const totals = format ? await this.#fetchForResponse() : { usage: await call.fetchUsage(query) };
     return {
       isEmpty: totals.usage.reports.length === 0,
-      detectChanges: (known, scans) =>
-        frontend.merger.detectChanges(
-          { ...totals, ...known, options: { ...options, ...scans }, format },
-          call,
-        ),
+      detectChanges: (known, scans) => {
+        const task = { ...totals, ...known, options: { ...options, ...scans }, format };
+        const input = { task, maxBytes: call.limits.maxResponseBytes };
+        // A call may use the totals again.
+        return runTask(call, "detect", input, totals.usage.reports, { copiesBuffers: true });
+      },
     };
   }
 
+  /** See {@link FindingsCall.fetchLastSeen}. */
   async fetchLastSeen(recentMs: number): Promise<Map<string, number>> {
-    const [{ executor, merger }, call, { range, matchers }] = [this.#frontend, this.#call, this.#plan.query];
-    const lastSeenMs = new Map<string, number>();
-    if (!range) return lastSeenMs;
-    const scope = { tenants: call.tenants, range, matchers, sections: LABEL_SECTIONS };
-    const { leaves, hasEbpf } = await executor.plan(scope, call);
-    for (const { meta } of new Set(leaves.flatMap(({ blocks }) => blocks))) {
-      for (const { name, maxTimeMs } of meta.datasets) {
-        const serviceName = meta.stringTable[name] ?? "";
-        lastSeenMs.set(serviceName, Math.max(lastSeenMs.get(serviceName) ?? 0, Number(maxTimeMs)));
-      }
-    }
-    if (!hasEbpf) return lastSeenMs;
-    const overlaps = await fetchOverlaps({ ...scope, range: tailOf(range, recentMs) }, call, {
-      merger,
-      read: (own, query) => executor.run(own, query, { ...call, sources: undefined }),
-    });
-    // eBPF may profile a pod under one service name, and an SDK or the scraper under another. If
-    // that replaces nearly all of a service's eBPF profiles, we drop it, or it would alert twice.
-    for (const { serviceName, preferredService, isWhole } of overlaps)
-      if (isWhole && preferredService !== serviceName) lastSeenMs.delete(serviceName);
-    return lastSeenMs;
+    const { range, matchers } = this.#plan.query;
+    return range ? this.#call.fetchLastSeen({ range, matchers, recent: tailOf(range, recentMs) }) : new Map();
   }
 
+  /** Returns a hash of the versions that each service, or each named one, ran in `recentMs`. */
   async fetchVersions(recentMs: number, serviceNames?: readonly string[]): Promise<Map<string, string>> {
     const { range, matchers } = this.#plan.query;
     if (!range) return new Map();
@@ -181,19 +179,20 @@ class PlannedChanges implements ChangesQuery {
         : matchers,
       labelNames: [SERVICE_NAME_LABEL, ...WORKLOAD_LABELS, ...VERSION_LABELS],
     };
-    return this.#frontend.merger.versions(await fetchSeries(this.#frontend, query, this.#call), this.#call);
+    const reports = await this.#call.fetchSeries(query);
+    return runTask(this.#call, "versions", reports, reports);
   }
 
   async #fetchForResponse(): Promise<Pick<DetectionTask, "usage" | "displayed" | "replaced">> {
-    const [frontend, call, { query, displayedQuery, options }] = [this.#frontend, this.#call, this.#plan];
-    frontend.merger.warmUpAnalysis();
-    const sources = new SourcePreference(options.serviceName, { searchesOnce: true });
+    const { query, displayedQuery, options } = this.#plan;
+    this.#call.warmUp(FINDINGS_TASKS);
+    const { call, replaced } = this.#call.preferringSdks(options.serviceName);
     const [usage, { divisorMs }] = await Promise.all([
-      fetchUsage(frontend, query, { ...call, sources }),
-      fetchRateDuration(frontend, displayedQuery.range, call),
+      call.fetchUsage(query),
+      this.#call.fetchRateDuration(displayedQuery.range),
     ]);
-    const displayed = { ...(await fetchUsage(frontend, displayedQuery, { ...call, sources })), divisorMs };
-    return { usage, displayed, replaced: sources.replaced };
+    const displayed = { ...(await call.fetchUsage(displayedQuery)), divisorMs };
+    return { usage, displayed, replaced };
   }
 }
 

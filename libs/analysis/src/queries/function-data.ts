@@ -1,4 +1,7 @@
 /* What `fetchFunctions` returns, and how the analysis thread reads it. */
+import { stringAt, StringInterner } from "@hearth/symbols";
+import { decodeTree, FOLDED, roughValues, splitFrameKeys, TreeBuilder, type TreeNodes } from "@hearth/tree";
+
 import {
   type AnalysisOptions,
   analyzeProfile,
@@ -27,9 +30,7 @@ import {
   TotalsSum,
   withPart,
   type WeightedCallTree,
-} from "@hearth/analysis";
-import { stringAt, StringInterner } from "@hearth/symbols";
-import { decodeTree, FOLDED, roughValues, splitFrameKeys, TreeBuilder, type TreeNodes } from "@hearth/tree";
+} from "../index.ts";
 
 /** For each side (a selection; a comparison has two), one encoded item from each backend. */
 type Reports = readonly (readonly Uint8Array[])[];
@@ -80,6 +81,10 @@ export function overviewOf(input: {
   for (const [service, index] of indexServices({ tree, aggregates: sides.flat() }, input.prefixes))
     if (index.tree.parent.length >= MIN_SERVICE_NODES) rules.set(service, rulesOf(index));
   return { rules: Object.fromEntries(rules), totals };
+}
+
+export function functionBuffers(data: FunctionData): readonly Uint8Array[] {
+  return "frames" in data ? data.frames : [data.totals, ...Object.values(data.graphs)].flat(2);
 }
 
 export function analyzeFunctions(data: FunctionData, options: AnalysisOptions): ProfileAnalysis {

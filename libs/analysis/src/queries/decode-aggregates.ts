@@ -1,7 +1,8 @@
-import { type Aggregate, type AggregatedProfile, type LineTree, LineTreeBuilder } from "@hearth/analysis";
-import { finalInstanceGroups, INSTANCE_GROUP_LABEL, WEIGHTED_GROUP } from "@hearth/analysis/aggregate-layout";
 import { WORD } from "@hearth/columns";
 import { decodeProfileColumns, type ProfileColumns, profilesInRow } from "@hearth/profile";
+
+import { type Aggregate, type AggregatedProfile, type LineTree, LineTreeBuilder } from "../index.ts";
+import { finalInstanceGroups, INSTANCE_GROUP_LABEL, WEIGHTED_GROUP } from "../aggregates/aggregate-layout.ts";
 
 /** The `columns` of the backends' `AggregatesReport` messages for one selection. */
 export type EncodedAggregates = readonly Uint8Array[];

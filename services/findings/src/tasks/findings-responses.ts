@@ -1,12 +1,22 @@
 import { createHash } from "node:crypto";
+import {
+  type ComparisonInputs,
+  decodeAggregates,
+  decodeUsage,
+  type EncodedAggregates,
+  SERVICE_NAME_LABEL,
+  type UsageReports,
+} from "@hearth/analysis/queries";
 import { isGauge, joinInstances, mergeUsage, rangeLevelOf } from "@hearth/analysis/usage";
 import {
+  type Acceptance,
   type ChangeOptions,
   type ChangeReport,
   type CheckRecord,
   chooseSides,
   type ChosenSides,
   compareStatistics,
+  type DueCheck,
   type Finding,
   finishScan,
   markAccepted,
@@ -17,19 +27,15 @@ import {
   type ServiceAndType,
   type SidesRequest,
 } from "@hearth/findings";
-import { encodeRecord, recordId } from "@hearth/findings/encode-record";
-import type { DetectionResult, KnownResults } from "@hearth/findings/service-contract";
+import { type EncodedRecord, encodeRecord, recordId } from "@hearth/findings/encode-record";
+import { encodeResult } from "@hearth/formats/output/message";
 import { commonTypeId } from "@hearth/labels/known-types";
+import { decodeLabelSets } from "@hearth/labels/sets";
+import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { ListChangesResponseSchema } from "@hearth/proto/hearth/v1";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
-import { encodeResult } from "../../encode-result.ts";
-import { SERVICE_NAME_LABEL } from "../../request/selectors.ts";
-import { decodeAggregates, type EncodedAggregates } from "../aggregates/decode-aggregates.ts";
-import { type ComparisonInputs, decodeComparison } from "../aggregates/decode-comparison.ts";
-import type { EncodedLabelSets } from "../labels/label-responses.ts";
-import { reportedLabelSets } from "../labels/label-sets.ts";
-import { decodeUsage, type UsageReports } from "../usage/decode-usage.ts";
+import { decodeComparison } from "./decode-comparison.ts";
 
 /** Plans the regression checks of all services, and reports the results that are known. */
 export interface DetectionTask extends KnownResults {
@@ -41,6 +47,34 @@ export interface DetectionTask extends KnownResults {
   readonly options: Omit<ChangeOptions, "grid">;
   /** The encoding of the `ListChanges` response. Without it, the regressions are returned. */
   readonly format: Encoding | undefined;
+}
+
+/** A stored check or regression of a service, as JSON. */
+export interface StoredRecord extends ServiceAndType {
+  readonly json: string;
+}
+
+export interface KnownResults {
+  /** An outdated record is a regression whose frames would now have other names. */
+  readonly records: readonly (StoredRecord & { readonly isOutdated: boolean })[];
+  readonly acceptances: readonly Acceptance[];
+  /** A hash of the current prefixes of own code. */
+  readonly ownCode: string;
+}
+
+export interface DetectionResult {
+  /** The encoded response of `ListChanges`. It is empty unless a format was given. */
+  readonly response: Uint8Array<ArrayBuffer>;
+  /** The most urgent of the checks that are due, and the number of all of them. */
+  readonly due: readonly DueCheck[];
+  readonly dueCount: number;
+  readonly serviceCount: number;
+  /** The time of the latest release of any reported service, or 0. */
+  readonly latestReleaseMs: number;
+  /** Whether any reported service has a regression that still lasts. */
+  readonly hasRegression: boolean;
+  /** The records that replace the stored ones. There are none if a format was given. */
+  readonly regressions: readonly (ServiceAndType & { readonly records: readonly EncodedRecord[] })[];
 }
 
 /** A planned comparison, and the usage of each side by instance. */
@@ -152,9 +186,9 @@ function responseOf(
  * Returns a hash of each service's label sets, which does not depend on their order or on
  * duplicates.
  */
-export function hashLabelSetsByService(reports: EncodedLabelSets): Map<string, string> {
+export function hashLabelSetsByService(reports: readonly Uint8Array[]): Map<string, string> {
   const byService = Map.groupBy(
-    reportedLabelSets(reports),
+    reports.flatMap((report) => [...decodeLabelSets(report, SeriesReportSchema.field.labelSets.number)]),
     (labels) => labels.find(({ name }) => name === SERVICE_NAME_LABEL)?.value ?? "",
   );
   return new Map(

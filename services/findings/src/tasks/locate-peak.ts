@@ -1,8 +1,7 @@
+import { decodeUsage, type UsageReports } from "@hearth/analysis/queries";
 import { isGauge, mergeUsage, rangeLevelOf } from "@hearth/analysis/usage";
 import { type LocatedPeak, locatePeak } from "@hearth/findings";
 import type { PeakPeriods } from "@hearth/findings/periods";
-
-import { decodeUsage, type UsageReports } from "./decode-usage.ts";
 
 /** A period's totals by time and by label value (tallies), and the duration for its rates. */
 type TalliedReports = UsageReports & { readonly divisorMs: number };

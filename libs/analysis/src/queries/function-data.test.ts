@@ -1,8 +1,8 @@
-import { encodeTotals, type FunctionTotals } from "@hearth/analysis";
 import { StringInterner } from "@hearth/symbols";
 import { encodeTree } from "@hearth/tree";
 import { expect, it } from "@jest/globals";
 
+import { encodeTotals, type FunctionTotals } from "../index.ts";
 import { decodeReduced } from "./function-data.ts";
 
 /** Returns what a backend reports for a profile of one function. */

@@ -1,0 +1,66 @@
+/* The results in this file follow protobuf's JSON mapping of their responses. */
+import type { JsonValue } from "@bufbuild/protobuf";
+import type { AnalysisOptions } from "@hearth/analysis";
+import { type ComparisonInputs, decodeReduced } from "@hearth/analysis/queries";
+import {
+  type Acceptance,
+  compareAmounts,
+  compareProfiles,
+  explainPeak,
+  listFindings,
+  type LocatedPeak,
+  type Regression,
+} from "@hearth/findings";
+
+import { decodeComparison } from "./decode-comparison.ts";
+import type { StoredRecord } from "./findings-responses.ts";
+
+export interface ComparisonTask extends ComparisonInputs {
+  /** The request's selections, which the finding repeats. */
+  readonly selections: Record<"a" | "b", JsonValue>;
+  readonly options: AnalysisOptions;
+  /** Asks for a verdict on the code, even if no version label tells the sides apart. */
+  readonly isOtherCode: boolean;
+}
+
+export interface ExplanationTask {
+  readonly profileTypeId: string;
+  /** Absent if there is no baseline. */
+  readonly peak?: LocatedPeak;
+  /** Absent unless the peak is unusual. */
+  readonly inputs?: ComparisonInputs;
+  readonly prefixes?: readonly string[];
+}
+
+export interface StoredRegression extends StoredRecord {
+  /** The releases of its service whose cost users have accepted. */
+  readonly acceptances: readonly Acceptance[];
+}
+
+export function comparisonResponse(task: ComparisonTask): object {
+  const { profileTypeId, options, selections, levelsAreTotals } = task;
+  // If the aggregates cover only some of the profiles, `whole` has the sums of all of them.
+  const whole = task.whole && decodeReduced(task.whole, options);
+  const sides = decodeComparison(task);
+  const version = sides.newVersion;
+  const isSameCode = version === undefined && !task.isOtherCode;
+  const { finding, ...rest } = compareProfiles(
+    sides,
+    { ...options, profileTypeId, version, isSameCode, levelsAreTotals },
+    whole,
+  );
+  return { ...rest, levelsAreTotals, ...(finding && { finding: { ...finding, ...selections } }) };
+}
+
+export function peakResponse({ peak, inputs, prefixes, profileTypeId }: ExplanationTask): object {
+  const difference = inputs && compareAmounts(decodeComparison(inputs), { prefixes });
+  return explainPeak(peak, difference, profileTypeId);
+}
+
+export function findingsResponse(task: { regressions: readonly StoredRegression[]; nowMs: number }): object {
+  const regressions = task.regressions.map((each) => ({
+    ...each,
+    record: JSON.parse(each.json) as Regression,
+  }));
+  return { findings: listFindings(regressions, task.nowMs) };
+}

@@ -74,7 +74,7 @@ export function App(): VNode {
 
 function CurrentView(): ComponentChildren {
   const { component: Content, usesTimeRange } = VIEWS[useAddress().view];
-  const [error, reset] = useErrorBoundary(reportError);
+  const [error, reset] = useErrorBoundary((error) => reportError(error));
   if (error) return <ErrorState error={error as Error} onRetry={reset} />;
   return usesTimeRange ? (
     <WithTimeRange>

@@ -5212,6 +5212,23 @@ components:
         value:
           type: number
           format: double
+    hearth.v1.CallPath:
+      type: object
+      properties:
+        frames:
+          type: array
+          items:
+            type: string
+          description: Up to four function names, the outermost first. Calls between them may be left out. The
+            list is empty if no function stands out.
+        change:
+          type: number
+          format: double
+          description: The part of the difference that lies under the function of `ChangeExplanation.line`, if
+            known.
+        isEven:
+          type: boolean
+          description: True if the code was measured to have changed in proportion to the total.
     hearth.v1.Cause:
       type: object
       properties:
@@ -5247,6 +5264,23 @@ components:
         isCollector:
           type: boolean
           description: Whether the function is the garbage collector.
+    hearth.v1.ChangeAmount:
+      type: object
+      properties:
+        profileTypeId:
+          type: string
+        a:
+          type: number
+          format: double
+        b:
+          type: number
+          format: double
+        levelsAreTotals:
+          type: boolean
+          description: True if a side is a span or trace. The levels are then not divided by time.
+        isAgainstPeers:
+          type: boolean
+          description: True if A consists of other instances, and is scaled to as many as B has.
     hearth.v1.ChangeEvent:
       type: object
       properties:
@@ -5280,6 +5314,34 @@ components:
         coincidingRelease:
           $ref: "#/components/schemas/hearth.v1.Release"
           description: A release that arrived at about the same time, but is not known to be responsible.
+    hearth.v1.ChangeExplanation:
+      type: object
+      description: "Explains how side B differs from side A in four fields: how much, where, the call
+        path, and the line. All amounts are levels."
+      properties:
+        amount:
+          $ref: "#/components/schemas/hearth.v1.ChangeAmount"
+        place:
+          $ref: "#/components/schemas/hearth.v1.ChangePlace"
+        callPath:
+          $ref: "#/components/schemas/hearth.v1.CallPath"
+          description: Unset if no samples were read.
+        line:
+          $ref: "#/components/schemas/hearth.v1.SourceLine"
+          description: The function to look at, which is one of the frames of `call_path`. Unset if none
+            stands out.
+    hearth.v1.ChangePlace:
+      type: object
+      properties:
+        labelSelector:
+          type: string
+          description: The profiles that the question was about.
+        labels:
+          type: array
+          items:
+            $ref: "#/components/schemas/hearth.v1.LabelChange"
+          description: "The values that stand out among them: at most one label of processes and one of
+            samples. Only the explanation of a peak looks for them."
     hearth.v1.ChangedSetting:
       type: object
       properties:
@@ -5307,6 +5369,10 @@ components:
         isOtherCode:
           type: boolean
           description: Asks for an evaluation of the code, even if no version label tells the sides apart.
+        isAgainstPeers:
+          type: boolean
+          description: Scales the level of A to as many instances as B has. Two versions that ran side by side
+            are always compared in this way.
     hearth.v1.CompareProfilesResponse:
       type: object
       properties:
@@ -5519,6 +5585,9 @@ components:
         hotspot:
           $ref: "#/components/schemas/hearth.v1.Hotspot"
           description: Unset if no function stands out.
+        isAgainstPeers:
+          type: boolean
+          description: True if A was scaled to as many instances as B has.
     hearth.v1.Drift:
       type: object
       properties:
@@ -5566,7 +5635,7 @@ components:
             - string
             - integer
           format: int64
-          description: The baseline is taken from this range.
+          description: The baseline is taken from this range, unless the request names one.
         end:
           type:
             - string
@@ -5584,26 +5653,48 @@ components:
             - string
             - integer
           format: int64
+        baselineStart:
+          type:
+            - string
+            - integer
+          format: int64
+          description: The time to compare the window with, instead of one that the server chooses. It may lie
+            outside the range. The difference is then explained however small it is. Instances that
+            did not run yet are compared with their peers during the window.
+        baselineEnd:
+          type:
+            - string
+            - integer
+          format: int64
     hearth.v1.ExplainPeakResponse:
       type: object
       properties:
-        summary:
+        outcome:
           type: string
-          description: The explanation in plain English. Function names are enclosed in backticks.
+          description: |-
+            One of:
+            - "explained": all fields are set.
+            - "usual": the peak is within the usual variation.
+            - "instances_changed": a gauge's mean has moved because instances have come or gone.
+            - "no_samples": the window has no samples.
+            - "no_baseline": the range has no time to compare with.
+        explanation:
+          $ref: "#/components/schemas/hearth.v1.ChangeExplanation"
+          description: Unset for "no_samples" and "no_baseline".
         a:
           $ref: "#/components/schemas/hearth.v1.MeasuredPeriod"
-          description: The baseline and the peak. Both are unset if the range has no time to compare with.
+          description: The baseline and the peak. Both are unset for "no_baseline".
         b:
           $ref: "#/components/schemas/hearth.v1.MeasuredPeriod"
-        labels:
-          type: array
-          items:
-            $ref: "#/components/schemas/hearth.v1.LabelChange"
-          description: At most one label of processes and one of samples. Empty if no value stands out.
         difference:
           $ref: "#/components/schemas/hearth.v1.Difference"
-          description: Covers only the processes that `labels` names, and the samples that have its sample
-            label. Unset if the peak is within the usual variation.
+          description: The next three fields are set only for "explained". The difference covers the processes
+            that stand out, and the samples that have the sample label that stands out.
+        selectionA:
+          $ref: "#/components/schemas/hearth.v1.ComparedSelection"
+          description: "`CompareProfiles` returns the same difference for these, given its `is_against_peers`."
+        selectionB:
+          $ref: "#/components/schemas/hearth.v1.ComparedSelection"
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
           description: Absent if the result is exact.
@@ -5625,24 +5716,29 @@ components:
 
             - "unchanged": no function clearly changed, or cost has only moved between functions.
 
-            - "uniform": the total changed evenly across the code, as it does with a change in
+            - "uniform": the code and the instances changed in proportion, as they do with the
             traffic.
 
             - "changed": the amounts differ, but the code is not blamed. One part of the program may
             run
               more often, a heap may be larger without growing, or both sides may run the same version.
-            - "unclear": the profiles cannot tell, and `summary` says why.
+            - "unclear": the profiles cannot tell, and `headline` says why.
 
             - "too_early": there are not enough profiles yet.
         summary:
           type: string
-          description: The facts, and then the evaluation of the code, in plain English. Function names are
-            enclosed in backticks. `CompareProfiles` evaluates it only if the sides run different
-            versions.
-        facts:
+          description: "The whole finding as one text, for scripts: the amounts, the function, `headline` and
+            `detail`."
+        headline:
           type: string
-          description: "The start of `summary`: both amounts, their difference, and the functions that make it
-            up. It is empty if no two sides were compared."
+          description: The verdict in one sentence, and the sentences that support it. Function names are
+            enclosed in backticks. `CompareProfiles` evaluates the code only if the sides run
+            different versions, and otherwise leaves both empty.
+        detail:
+          type: string
+        explanation:
+          $ref: "#/components/schemas/hearth.v1.ChangeExplanation"
+          description: The measured difference. It is set whenever samples were compared, whatever the verdict.
         change:
           type: number
           format: double
@@ -6033,9 +6129,11 @@ components:
         b:
           type: number
           format: double
-        reachedFrom:
-          type: string
-          description: A function further up that holds more of the difference, if there is one.
+        callers:
+          type: array
+          items:
+            type: string
+          description: Up to two functions further up through which most of it passes, the outermost first.
     hearth.v1.IndexState:
       type: string
       description: >-
@@ -6068,8 +6166,7 @@ components:
           description: True for a label that differs within a profile, such as `endpoint`.
         isNew:
           type: boolean
-          description: True if the baseline lacks these values. A new instance's heap is compared with all
-            others.
+          description: True if the baseline lacks these values.
     hearth.v1.LabelTotals:
       type: object
       properties:

@@ -83,7 +83,7 @@ browserTest("twice the load without a slow function is not a regression", async 
   const page = await ui.open(
     'compare?service=checkout&from=13:30&to=16:30&a=region="ap-south-1"&b=region="us-east-1"',
   );
-  expect(await verdict(page)).toMatch(/^CPU rose from .* spread evenly across the code\.\s*$/su);
+  expect(await verdict(page)).toMatch(/CPU rose from .*Spread evenly across the code\s*$/su);
   expect(await page.getByRole("button", { name: "Same work" }).count()).toBe(0);
   await choose(page, "All functions");
   expect(await page.innerText(".function-rows li")).toMatch(/\+[\d.]+$/u);

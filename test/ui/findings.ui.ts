@@ -160,7 +160,7 @@ browserTest("the rows of a comparison add up to its difference", async (ui) => {
     expect.stringContaining("validate"),
     expect.stringContaining("All other code"),
   ]);
-  const [, difference] = /\((\+[\d.]+) cores?\)/u.exec(await page.innerText(".findings h2"))!;
+  const [, difference] = /\((\+[\d.]+) cores?\)/u.exec(await page.innerText(".findings .fields dd"))!;
   const sum = rows.reduce((total, row) => total + Number.parseFloat(row.replace("−", "-")), 0);
   expect(sum / Number(difference)).toBeCloseTo(1, 1);
   await saveScreenshot(page, "compare-long-lists");

@@ -111,7 +111,7 @@ browserTest("a window changes the graph and the list", async (ui) => {
   const page = await ui.open("service?service=checkout");
   const whole = await spoken(page);
   expect(await page.locator(".functions").innerText()).toContain("MustCompile");
-  await page.goto(`service?service=checkout&window=${endSeconds - 1200}-${endSeconds}`);
+  await page.goto(`service?service=checkout&window=${endSeconds - 1200}-${endSeconds}&graph=profile`);
   await settle(page);
   expect(await spoken(page)).not.toBe(whole);
   expect(await page.locator(".functions").innerText()).not.toContain("MustCompile");

@@ -1,9 +1,11 @@
 import { afterAll, beforeAll, expect } from "@jest/globals";
 
-import { INCIDENTS } from "../interop/incidents/incidents.ts";
+import { INCIDENTS, RECORDED_MS } from "../interop/incidents/incidents.ts";
 import {
   accessibilityFindings,
   browserTest,
+  NOW_UNIX_MS,
+  requestsOf,
   saveScreenshot,
   settle,
   sidewaysScrollers,
@@ -30,8 +32,38 @@ for (const incident of INCIDENTS) {
     expect(text).toMatch(new RegExp(functions.join("|"), "u"));
     const { y, height } = (await explanation.boundingBox())!;
     expect(y + height).toBeLessThan(LAPTOP.height);
+    expect(await page.locator(".chart-period").allInnerTexts()).toEqual(["A", "B"]);
+    expect(await page.getByLabel("Parts of the difference").innerText()).toMatch(/^\+/u);
   });
 }
+
+browserTest("an anomaly opens as the difference of its periods, which stays explained", async (ui) => {
+  const { service, startMs, endMs } = INCIDENTS[0]!;
+  const period = (fromMs: number, toMs: number): string =>
+    [fromMs, toMs].map((timeMs) => (NOW_UNIX_MS - RECORDED_MS + timeMs) / 1000).join("-");
+  const page = await ui.open(
+    `service?service=${service}&from=now-15m&q=pod="prometheus-2"&window=${period(startMs, endMs)}&baseline=${period(60_000, startMs)}`,
+    { server, context: { viewport: LAPTOP } },
+  );
+  const explanation = page.getByLabel("Explanation");
+  const fields = await explanation.innerText();
+  expect(fields).toMatch(
+    /How much\s+CPU rose.*Where\s+pod=prometheus-2\s+Call path.*funcQuantileOverTime.*Line/su,
+  );
+  expect(await page.innerText(".chart-head")).toContain("The baseline is 18:48 to 18:51");
+  expect(await page.locator(".chart-period").allInnerTexts()).toEqual(["A", "B"]);
+  expect(await accessibilityFindings(page)).toEqual([]);
+
+  await page.getByLabel("Find a function").fill("quantile");
+  await choose(page, "functions.go:548");
+  await choose(page, "Whole window");
+  expect(await page.locator(".profile-panel").count()).toBe(1);
+  expect(await explanation.innerText()).toBe(fields);
+  expect(requestsOf(page).filter((request) => request.url().endsWith("/ExplainPeak"))).toHaveLength(1);
+
+  await choose(page, "Clear the window");
+  expect(paramOf(page, "baseline")).toBeFalsy();
+});
 
 browserTest("an explanation leads to its filter, its line and its comparison", async (ui) => {
   const page = await investigate(ui, INCIDENTS[0]!, server);
@@ -48,6 +80,6 @@ browserTest("an explanation leads to its filter, its line and its comparison", a
   await page.getByRole("main").getByRole("link", { name: "Compare", exact: true }).click();
   await page.locator(".findings").waitFor();
   await settle(page);
-  expect(await page.innerText(".findings")).toMatch(/^CPU rose .*funcQuantileOverTime/su);
+  expect(await page.innerText(".findings")).toMatch(/CPU rose .*funcQuantileOverTime/su);
   await saveScreenshot(page, "incident-compare");
 });

@@ -157,7 +157,7 @@ browserTest("a hot pod is named, and its sentence selects that pod and time", as
   await settle(page);
   expect(paramOf(page, "q")).toMatch(/^pod="gateway-/u);
   expect(paramOf(page, "window")).toMatch(/^\d+-\d+$/u);
-  expect(await page.innerText(".peak-notice")).toMatch(/^CPU rose .* under auth.*Verify/su);
+  expect(await page.innerText(".peak-notice")).toMatch(/CPU rose .*Call path.*Verify/su);
 
   await page.goto("service?service=gateway&by=pod");
   await settle(page);

@@ -105,7 +105,7 @@ async function measure(
   method: string,
   [from, to]: readonly [number, number],
 ): Promise<void> {
-  let [before, response] = [0, {} as { summary?: string }];
+  let [before, response] = [0, {} as { outcome?: string }];
   for (let round = 0; round < 2 * ROUNDS; round++) {
     if (round === ROUNDS) before = cpuSecondsOf(pid);
     const timeOf = (minute: number): number => startMs + 60_000 * minute + 100 * round;
@@ -120,6 +120,6 @@ async function measure(
     )) as object;
   }
   console.log(
-    `${title}: ${((1000 * (cpuSecondsOf(pid) - before)) / ROUNDS).toFixed(0)} ms. ${response.summary ?? ""}`,
+    `${title}: ${((1000 * (cpuSecondsOf(pid) - before)) / ROUNDS).toFixed(0)} ms. ${response.outcome ?? ""}`,
   );
 }

@@ -2,7 +2,7 @@
  * Writes the amounts in a finding's sentences. They are plain ASCII, so that alerts can be
  * searched.
  */
-import { isGauge, usualName } from "@hearth/labels/known-types";
+import { isGauge, knownType, usualName } from "@hearth/labels/known-types";
 
 const BYTE_UNITS = ["B", "kB", "MB", "GB", "TB"];
 const UNITS_PER_SECOND = new Map([
@@ -17,6 +17,13 @@ export interface LevelUnit {
   readonly profileTypeId: string;
   /** Whether levels are not divided by time, as for a span or trace. */
   readonly levelsAreTotals?: boolean | undefined;
+}
+
+/** The JSON form of `hearth.v1.ChangeAmount`, which documents the fields. */
+export interface Amount extends LevelUnit {
+  readonly a: number;
+  readonly b: number;
+  readonly isAgainstPeers?: boolean;
 }
 
 /** Names what a profile type measures, such as "CPU" or "memory". */
@@ -56,12 +63,16 @@ export function changeText(change: number, unit: LevelUnit): string {
   return (change < 0 ? "-" : "+") + levelText(Math.abs(change), unit);
 }
 
-/** Begins a sentence about a part of a difference, as in "96% of it". */
-export function partText(part: number, whole: number, unit: LevelUnit): string {
-  const share = part / whole;
-  // If the rest has moved the opposite way, a share would be far over 100%.
-  if (!(share > 0 && share < 1.1)) return `A change of ${changeText(part, unit)}`;
-  return `${share < 0.995 ? percent(share) : "All"} of it`;
+/** Returns a sentence such as "CPU rose from 0.2 cores to 1 core (+0.8 cores)." */
+export function describeAmount(amount: Amount): string {
+  const { profileTypeId } = amount;
+  const resource = knownType(profileTypeId)?.title ?? resourceOf(profileTypeId);
+  const subject = `${resource[0]!.toUpperCase()}${resource.slice(1)}${isGauge(profileTypeId) ? " per instance" : ""}`;
+  const [a, b] = [levelText(amount.a, amount), levelText(amount.b, amount)];
+  const peers = amount.isAgainstPeers ? ", compared with as many other instances" : "";
+  if (a === b) return `${subject} stayed at ${a}${peers}.`;
+  const change = amount.b - amount.a;
+  return `${subject} ${change > 0 ? "rose" : "fell"} from ${a} to ${b} (${changeText(change, amount)})${peers}.`;
 }
 
 /** Writes the size of a fraction in whole percent, without a sign. */

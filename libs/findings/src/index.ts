@@ -31,7 +31,7 @@ export {
   type Normalization,
 } from "./difference/compare-profiles.ts";
 export { buildOf, newVersionOf } from "./regressions/builds.ts";
-export type { Acceptance, Finding, FindingCause } from "./regressions/finding.ts";
+export { type Acceptance, type Finding, type FindingCause, withPlace } from "./regressions/finding.ts";
 export {
   compareAggregates,
   NO_SAMPLES,
@@ -48,4 +48,5 @@ export {
   locatePeak,
   type PeakExplanation,
 } from "./difference/explain-peak.ts";
-export type { LabelChange } from "./difference/label-changes.ts";
+export type { ChangeExplanation, LabelChange } from "./explanation.ts";
+export { isSideBySide } from "./regressions/measure.ts";

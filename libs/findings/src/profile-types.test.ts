@@ -21,7 +21,14 @@ const WALL = "wall:wall:nanoseconds:wall:nanoseconds";
 function slower(functionName: string, change = 0.3): Finding {
   const estimate = { change, changeLow: change, changeHigh: change };
   const causes = [{ functionName, callee: "", file: "", line: 0, ...estimate }];
-  return { ...NO_SAMPLES, ...estimate, verdict: "slower", summary: `${functionName}.`, causes };
+  return {
+    ...NO_SAMPLES,
+    ...estimate,
+    verdict: "slower",
+    headline: `${functionName}.`,
+    summary: `${functionName}.`,
+    causes,
+  };
 }
 
 function found(profileTypeId: string, functionName: string, change = 0.3, version = "2"): ListedRegression {

@@ -67,19 +67,15 @@ export function isUndecided(finding: Evaluated): boolean {
   return meaningOf(finding).code === "unknown";
 }
 
-type Worded = { readonly summary: string; readonly facts?: string | undefined };
-
-/** Puts `facts`, the measured amounts, before the summary. Call it after any other rewording. */
-export function withFacts<Told extends Worded>(finding: Told): Told {
-  return { ...finding, summary: `${finding.facts ?? ""} ${finding.summary}`.trim() };
+/** A statement in two parts, so that the first can be emphasized. Backticks enclose functions. */
+export interface Statement {
+  readonly headline: string;
+  readonly detail: string;
 }
 
-/**
- * Undoes `withFacts`: returns the summary without the facts. That is empty if the code was not
- * evaluated.
- */
-export function evaluationOf({ summary, facts = "" }: Worded): string {
-  return summary.slice(facts.length).trim();
+/** Returns a finding's verdict in words. The text is empty if the code was not evaluated. */
+export function evaluationOf({ headline, detail }: Statement): string {
+  return `${headline} ${detail}`.trim();
 }
 
 /** Puts a name from a profile into a sentence, between backticks that the name cannot end. */

@@ -1,9 +1,9 @@
 import type { Finding } from "@hearth/findings";
 import { blindSpotOf } from "@hearth/findings/blind-spot";
-import { isCodeChange, evaluationOf } from "@hearth/findings/verdicts";
+import { isCodeChange, isUndecided, evaluationOf } from "@hearth/findings/verdicts";
 import { commonTypeId } from "@hearth/labels/known-types";
 
-import { causeTable, commitsNote } from "./comparison.ts";
+import { causeTable, commitsNote, explanationBlocks } from "./comparison.ts";
 import {
   fetchFleet,
   fetchOutliers,
@@ -65,7 +65,7 @@ export async function reportChanges(
   const events = all.slice(0, limit);
   const blocks = events.flatMap((event) => {
     const { headline = "", text: rest, ...block } = eventParagraph(event, range);
-    const cause = isCodeChange(event.finding) ? event.finding?.causes[0] : undefined;
+    const cause = isCodeChange(event.finding) ? event.finding?.causes[0] : event.finding?.explanation?.line;
     const where = cause && location(cause) ? text` See ${location(cause)}.` : "";
     const named = text`${value(event.serviceName)}: ${headline}`;
     return [{ ...block, headline: named, text: [rest, where] }, ...acceptanceNote(event)];
@@ -106,7 +106,12 @@ export async function explainService(server: Server, selection: Selection): Prom
   const { events, releases } = fleet.services[0]!;
   const blocks: Block[] = [paragraph(source.caption)];
   for (const event of events.slice(0, MAX_EVENTS))
-    blocks.push(eventParagraph(event, range), ...acceptanceNote(event), ...(await causesOf(source, event)));
+    blocks.push(
+      eventParagraph(event, range),
+      ...acceptanceNote(event),
+      ...(await causesOf(source, event)),
+      ...explanationBlocks(event.finding?.explanation),
+    );
   const peers = await fetchOutliers(server, { range, type, selector: source.selector }, fleet.services);
   blocks.push(...outlierNotes(peers, range, MAX_EVENTS));
   const release = unmentionedRelease({ events, releases }, events.filter(isLastingRegression), range);
@@ -114,6 +119,7 @@ export async function explainService(server: Server, selection: Selection): Prom
     const headline = text`${value(shortVersion(release.version))} arrived at ${formatTime(release.timeMs, range.toMs)}.`;
     blocks.push({ ...paragraph(sentence(evaluationOf(release.finding)), toneOf(release.finding)), headline });
     blocks.push(...acceptanceNote(release));
+    if (isUndecided(release.finding)) blocks.push(...explanationBlocks(release.finding.explanation));
   }
   if (release?.finding?.verdict !== "unclear") blocks.push(...blindSpotNotes([source.type.id]));
   blocks.push(...pendingNote(fleet));

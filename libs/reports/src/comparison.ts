@@ -1,4 +1,4 @@
-import type { Comparison, Difference, Finding, Release } from "@hearth/findings";
+import type { ChangeExplanation, Comparison, Difference, Finding, Release } from "@hearth/findings";
 import { isCodeChange } from "@hearth/findings/verdicts";
 
 import { fetchFleet } from "./fleet.ts";
@@ -23,12 +23,13 @@ import { rangeFields, type Server } from "./server.ts";
 import { InvalidQueryError, NoDataError, quote, quoteIfNeeded, suggest } from "./sources/errors.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import type { Sides, Source } from "./sources/source.ts";
+import { fieldsOf } from "./text/change-explanation.ts";
 import { changedCalls } from "./text/comparison.ts";
 import { sidesOfRelease } from "./text/events.ts";
 import { splitSelector } from "./text/filters.ts";
 import { formatEstimate, formatSigned } from "./text/numbers.ts";
 import { typeNoun, typeOfLevels, typeParam, type ProfileType } from "./text/profile-types.ts";
-import { splitStatement, statementOf, toneOf } from "./text/verdicts.ts";
+import { toneOf, type Tone } from "./text/verdicts.ts";
 import { withPositions } from "./top.ts";
 
 const MAX_COMPARED_ROWS = 200;
@@ -48,7 +49,7 @@ export function reportComparison({ a, b }: Sides<Source>, limit: number): Promis
 
 /**
  * Lets the server compare two selections. The report first states the measured amounts
- * (`finding.facts`), and then the verdict on whether the code got slower, if there is one.
+ * (`finding.explanation`), and then the verdict on whether the code got slower, if there is one.
  *
  * @param isOtherCode - asks for a verdict, even if no version label tells the sides apart.
  */
@@ -60,7 +61,6 @@ export async function reportServerComparison(
   const comparison = await compareOnServer({ a, b }, isOtherCode);
   const { finding, difference, totalChange, loadChange, sameWorkChange, calls, callCount } = comparison;
   if (!finding) throw new NoDataError("one side has no stacks");
-  const { headline, detail } = splitStatement(finding.facts ?? "");
   const changes = { totalChange, loadChange, sameWorkChange };
   return {
     blocks: [
@@ -68,7 +68,7 @@ export async function reportServerComparison(
       // amounts below, which cover only the time in which a version ran.
       paragraph(text`A: ${a.describe()}`),
       paragraph(text`B: ${b.describe()}`),
-      { ...paragraph(sentence(detail)), headline: sentence(headline) },
+      ...explanationBlocks(finding.explanation),
       ...differenceBlocks(difference, typeOfLevels(a.type, comparison), limit),
       ...evaluationBlocks(comparison, finding, a.type),
     ],
@@ -86,9 +86,18 @@ export async function reportServerComparison(
   };
 }
 
+/** Writes the fields of an explanation, one in each line. The first is a headline. */
+export function explanationBlocks(explanation: ChangeExplanation | undefined, tone?: Tone): Block[] {
+  if (!explanation) return [];
+  const { line } = explanation;
+  const lineOf = (title: string, content: Text): Text => [`${title}:`.padEnd(11), content];
+  const [first = "", ...rest] = fieldsOf(explanation).map(({ title, parts }) => lineOf(title, parts));
+  if (line?.line) rest.push(lineOf("Line", text`${location(line)} in ${code(line.functionName)}`));
+  return [{ ...paragraph("", tone), headline: first }, ...rest.map((each) => paragraph(each))];
+}
+
 /** Lists at most `limit` calls, and the rest in one row, so that the table adds up. */
 export function differenceBlocks(difference: Difference, type: ProfileType, limit: number): Block[] {
-  const { hotspot } = difference;
   const { rows, rest, restName } = changedCalls(difference, limit);
   if (rows.length === 0) return [];
   // The values are levels: rates such as CPU cores, or a gauge's mean per instance.
@@ -102,10 +111,7 @@ export function differenceBlocks(difference: Difference, type: ProfileType, limi
     tone: row.b > row.a ? "more" : "less",
   }));
   all.push({ cells: [...amounts(rest), restName], tone: "quiet" });
-  return [
-    table("call", [">Change", ">A", ">B", "Function → what it calls"], all),
-    ...(hotspot?.line ? [paragraph(text`In ${code(hotspot.functionName)}, see ${location(hotspot)}.`)] : []),
-  ];
+  return [table("call", [">Change", ">A", ">B", "Function → what it calls"], all)];
 }
 
 /** Lists the functions that a verdict blames, with their changes as a fraction of the old total. */
@@ -179,8 +185,7 @@ export function findRelease(releases: readonly Release[], version: string | unde
 }
 
 function describeTotals({ finding, totalChange, loadChange, sameWorkChange }: Comparison): string {
-  if (finding?.isSideBySide)
-    return "A and B ran side by side, so their totals also reflect how many instances each had.";
+  if (finding?.isSideBySide) return "A and B ran side by side.";
   const parts = `, load ${formatEstimate(loadChange)}, for the same work ${formatEstimate(sameWorkChange)}`;
   return `In total ${formatEstimate(totalChange)}${finding?.verdict === "unclear" ? "" : parts}.`;
 }
@@ -216,7 +221,7 @@ function compareLink({ a, b }: Sides<ServerSource>): string | undefined {
 }
 
 function evaluationBlocks(comparison: Comparison, finding: Finding, { isGauge }: ProfileType): Block[] {
-  const { headline, detail } = statementOf(finding);
+  const { headline, detail } = finding;
   if (headline === "") return [];
   return [
     { ...paragraph(sentence(detail), toneOf(finding)), headline: sentence(headline) },

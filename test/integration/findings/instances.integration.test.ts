@@ -64,7 +64,7 @@ describe("an incident in one instance", () => {
   it.each([
     { service: "api", selector: 'pod="pod-7"', sign: "10× CPU", isShown: true },
     { service: "api", selector: 'pod="pod-7"', sign: "than its load explains", isShown: false },
-    { service: "api", selector: "", sign: "on pod=pod-7. All of it is under `main.export`", isShown: true },
+    { service: "api", selector: "", sign: "`main.export` (+0.9 cores)", isShown: true },
     { service: "api", selector: 'pod=~".*7"', sign: "10× CPU", isShown: true },
     { service: "api", selector: 'pod!="pod-7"', sign: "its usual", isShown: false },
     { service: "api", selector: 'pod="pod-1"', sign: "its usual", isShown: false },

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import { changedCalls } from "@hearth/reports/text/comparison";
 import { describeEvent, sidesOfEvent, sidesOfRelease, unmentionedRelease } from "@hearth/reports/text/events";
 import { CPU_TYPE_ID, isEquivalentType, profileType } from "@hearth/reports/text/profile-types";
-import { locationOf, shortVersion, statementOf, verdictLabel } from "@hearth/reports/text/verdicts";
+import { locationOf, shortVersion, verdictLabel } from "@hearth/reports/text/verdicts";
 
 import { buildOverview, describeServices, type Overview } from "../services/overview.ts";
 import {
@@ -23,7 +23,9 @@ const ESTIMATE = { change: 0.084, changeLow: 0.05, changeHigh: 0.12 };
 const SLOWER = {
   ...ESTIMATE,
   verdict: "slower",
-  summary: "2.0 needs about 8% more CPU. Most of it is in `Sku`.",
+  summary: "",
+  headline: "2.0 needs about 8% more CPU.",
+  detail: "Most of it is in `Sku`.",
   loadChange: 0.35,
   causes: [{ ...ESTIMATE, functionName: "Sku", callee: "Compile", file: "/src/sku.go", line: 42 }],
   relatedName: "",
@@ -55,9 +57,12 @@ describe("events", () => {
     ["+46% CPU in total|Since 12:00|", { ...STEP, coincidingRelease: RELEASE }],
     [
       "+46% CPU in total|Since 12:00|Early.",
-      { ...STEP, finding: { ...SLOWER, verdict: "too_early", summary: "Early." } },
+      { ...STEP, finding: { ...SLOWER, verdict: "too_early", headline: "Early.", detail: "" } },
     ],
-    ["CPU rose.|Since 12:00|", { ...STEP, finding: { ...SLOWER, verdict: "uniform", summary: "CPU rose." } }],
+    [
+      "CPU rose.|Since 12:00|",
+      { ...STEP, finding: { ...SLOWER, verdict: "uniform", headline: "CPU rose.", detail: "" } },
+    ],
     ["3× CPU|From 13:00 to 14:00|", { ...STEP, type: "spike", totalChange: 2.02 }],
   ])("says %s", (want, event) => {
     const { headline, time, detail } = describeEvent(event, CPU, at(15));
@@ -115,13 +120,6 @@ describe("findings", () => {
     ["unchanged", "unchanged"],
   ])("have a number in their label only if code is responsible: %s", (verdict, want) => {
     expect(verdictLabel({ ...SLOWER, verdict })).toBe(want);
-  });
-
-  it("are not split within a function's name", () => {
-    expect(statementOf({ ...SLOWER, summary: "`a. b` grew since 1.5. It did. Really." })).toEqual({
-      headline: "`a. b` grew since 1.5.",
-      detail: "It did. Really.",
-    });
   });
 
   it("show a commit hash by its first digits", () => {

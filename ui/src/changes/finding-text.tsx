@@ -35,10 +35,17 @@ interface LineLinkProps {
 
 /** Links to the function or line that caused a change in cost, on the page of its service. */
 export function LineLink({ service, typeId, cause, version }: LineLinkProps): VNode {
-  const page = { service, type: typeParam(typeId) };
-  const linkOf = (params: Params): string =>
-    linkTo("service", { ...page, ...params, ...(cause.line > 0 && { version }) });
-  return <SourceLink place={cause} linkOf={linkOf} />;
+  return <SourceLink place={cause} linkOf={lineLinks(service, typeId, version)} />;
+}
+
+/** Returns a function that completes links to a function on the page of its service. */
+export function lineLinks(
+  service: string,
+  typeId: string,
+  version: string | undefined,
+): (params: Params) => string {
+  return (params) =>
+    linkTo("service", { service, type: typeParam(typeId), ...params, ...(params["line"] && { version }) });
 }
 
 interface SourceLinkProps {

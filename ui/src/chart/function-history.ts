@@ -5,12 +5,11 @@ import type { Json } from "@hearth/reports/text/api";
 import { equals, formatFilters } from "@hearth/reports/text/filters";
 import { NO_VALUE } from "@hearth/reports/text/names";
 import { profileType } from "@hearth/reports/text/profile-types";
-import type { TimeRange } from "@hearth/reports/text/time-range";
 
 import { analysisService } from "../api/client.ts";
 import { filtersOf } from "../selection/sample-ids.ts";
 import { analysisFields, type Selection } from "../selection/selection.ts";
-import { meanOf, OTHERS_COLOR, type ChartData, type Series } from "./series.ts";
+import { OTHERS_COLOR, type ChartData, type Series } from "./series.ts";
 
 /** Each series of a split chart costs a request, so a chart with more is not split. */
 const MAX_SPLIT_SERIES = 6;
@@ -143,17 +142,6 @@ export function topSeries(grid: TimeGrid, history: History): FunctionSeries[] {
   // The tolerance hides what is only a rounding error.
   const hasRest = rest.some((level, step) => level > 1e-9 * totals[step]!);
   return hasRest ? [...top, { name: "Others", color: OTHERS_COLOR, levels: rest }] : top;
-}
-
-/** Returns the mean of the steps that have profiles and overlap a range, or of all such steps. */
-export function meanWithin(
-  { startMs, stepMs }: TimeGrid,
-  levels: readonly number[],
-  range?: TimeRange,
-): number {
-  if (!range) return meanOf(levels);
-  const first = Math.max(0, Math.floor((range.fromMs - startMs) / stepMs));
-  return meanOf(levels.slice(first, Math.max(0, Math.ceil((range.toMs - startMs) / stepMs))));
 }
 
 /** Sets a step to NaN if it is NaN in the given chart, as when the service starts or stops. */

@@ -1,5 +1,6 @@
 import type { TimeGrid } from "@hearth/analysis";
 import { compareNames } from "@hearth/reports/text/names";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 
 import { maxOf, type Run, runsOf } from "./paths.ts";
 
@@ -95,7 +96,7 @@ function withOthers(
 }
 
 /** Ignores the steps without profiles. */
-export function meanOf(levels: readonly number[]): number {
+function meanOf(levels: readonly number[]): number {
   const known = levels.filter(Number.isFinite);
   return known.reduce((sum, level) => sum + level, 0) / known.length;
 }
@@ -149,4 +150,15 @@ export function stack({ series, overall }: ChartData): Layer[] {
 
 export function gapsOf({ overall }: ChartData): Run[] {
   return runsOf(overall, Number.isNaN);
+}
+
+/** Returns the mean of the steps that have profiles and overlap a range, or of all such steps. */
+export function meanWithin(
+  { startMs, stepMs }: TimeGrid,
+  levels: readonly number[],
+  range?: TimeRange,
+): number {
+  if (!range) return meanOf(levels);
+  const first = Math.max(0, Math.floor((range.fromMs - startMs) / stepMs));
+  return meanOf(levels.slice(first, Math.max(0, Math.ceil((range.toMs - startMs) / stepMs))));
 }

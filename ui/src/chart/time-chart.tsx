@@ -23,6 +23,8 @@ export interface TimeChartProps {
   readonly markers: readonly Marker[];
   /** The part of the chart's time range that the user has selected. */
   readonly window: TimeRange | undefined;
+  /** The two times that are being compared. They are shaded in the colors of their sides. */
+  readonly periods?: Record<"a" | "b", TimeRange> | undefined;
   readonly onSelect: (window: TimeRange | undefined) => void;
 }
 
@@ -65,7 +67,7 @@ const CHARACTER_WIDTH = 6.5;
  * Draws levels over time, as lines or stacked areas. A level is a value per second, or the mean per
  * instance of a gauge such as the live heap.
  */
-export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartProps): VNode {
+export function TimeChart({ chart, type, markers, window, periods, onSelect }: TimeChartProps): VNode {
   const { grid } = chart;
   const ref = useRef<HTMLDivElement>(null);
   const { width } = useSize(ref);
@@ -82,6 +84,10 @@ export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartP
   const hoveredText = formatRange(hovered, useNow());
   const isSelecting = cursor?.anchor !== undefined;
   const selected = isSelecting ? hovered : window;
+  // Peers are compared during the same time, which then needs only one shade.
+  const shaded = (["a", "b"] as const).filter(
+    (key) => periods && (key === "b" || periods.a.fromMs !== periods.b.fromMs),
+  );
   return (
     <div
       ref={ref}
@@ -101,11 +107,14 @@ export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartP
         </div>
       ))}
       <Layers layers={layers} top={top} stepCount={grid.stepCount} />
-      {selected && (
-        <div class="chart-mask">
-          <Band class="chart-window" grid={grid} range={selected} />
-        </div>
-      )}
+      <div class="chart-mask">
+        {selected && <Band class="chart-window" grid={grid} range={selected} />}
+        {shaded.map((key) => (
+          <Band class={`chart-period ${key}`} grid={grid} range={periods![key]}>
+            {key.toUpperCase()}
+          </Band>
+        ))}
+      </div>
       <Gaps chart={chart} width={width} />
       <TimeAxis chart={chart} width={width} />
       <Markers chart={chart} width={width} markers={markers} />

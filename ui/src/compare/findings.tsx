@@ -1,23 +1,17 @@
 import type { Comparison, Finding, Release } from "@hearth/findings";
-import { evaluationOf, isCodeChange } from "@hearth/findings/verdicts";
 import { sidesOfRelease } from "@hearth/reports/text/events";
 import { addFilter, equals, formatFilters, hasFilter } from "@hearth/reports/text/filters";
 import { formatChange } from "@hearth/reports/text/numbers";
 import type { ProfileType } from "@hearth/reports/text/profile-types";
 import { formatTime } from "@hearth/reports/text/times";
-import {
-  shortVersion,
-  splitStatement,
-  statementOf,
-  toneOf,
-  verdictLabel,
-} from "@hearth/reports/text/verdicts";
-import type { ComponentChildren, VNode } from "preact";
+import { shortVersion, toneOf, verdictLabel } from "@hearth/reports/text/verdicts";
+import type { VNode } from "preact";
 
 import { linkWith, useAddress } from "../address/router.ts";
 import { analysis } from "../api/client.ts";
 import { useQuery } from "../api/use-query.ts";
-import { CommitsLink, Sentence, SourceLink } from "../changes/finding-text.tsx";
+import { ExplanationFields } from "../changes/explanation-fields.tsx";
+import { CommitsLink, Sentence } from "../changes/finding-text.tsx";
 import type { Changes } from "../changes/use-changes.ts";
 import { analysisFields } from "../selection/selection.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
@@ -28,29 +22,24 @@ export interface FindingsProps {
   readonly finding: Finding;
   readonly sides: Sides;
   readonly type: ProfileType;
-  /** Notes to show below the verdict. */
-  readonly children: ComponentChildren;
+  readonly changes: Changes | undefined;
 }
 
 /** States how A and B differ, and the server's verdict (finding) if they are two versions. */
-export function Findings({ children, ...props }: FindingsProps): VNode {
+export function Findings({ changes, ...props }: FindingsProps): VNode {
   const { result, finding, sides } = props;
-  const { headline, detail } = splitStatement(finding.facts ?? "");
-  const { hotspot } = result.difference;
   const hasSameFilters = sides.a.selection.selector === sides.b.selection.selector;
   const { fromMs, toMs } = sides.a.selection;
   return (
     <section class="findings" aria-label="Verdict">
-      <h2>{headline}</h2>
-      <p>
-        {/* For changed code, `Evaluation` has a better link, which allows for moved lines. */}
-        <Sentence text={detail} /> {hotspot && !isCodeChange(finding) && <SourceLink place={hotspot} />}
-      </p>
-      {evaluationOf(finding) && <Evaluation {...props} />}
+      {finding.explanation && <ExplanationFields explanation={finding.explanation} />}
+      {finding.headline && <Evaluation {...props} />}
       {hasSameFilters && result.a.coveredMs < (toMs - fromMs) / 2 && (
         <p class="caveat">There is little data to compare: A has profiles for less than half of its time.</p>
       )}
-      {children}
+      {/* These say why the verdict may differ from the one that other screens show for a release. */}
+      {changes && <CheckedRelease sides={sides} changes={changes} />}
+      {changes && <MixedReleases sides={sides} changes={changes} />}
     </section>
   );
 }
@@ -60,27 +49,15 @@ interface NoteProps {
   readonly changes: Changes;
 }
 
-/** Explains why the verdict may differ from the one that other screens show for a release. */
-export function ReleaseNote(props: NoteProps): VNode {
-  return (
-    <>
-      <CheckedRelease {...props} />
-      <MixedReleases {...props} />
-    </>
-  );
-}
-
-function Evaluation({ result, finding, type }: Omit<FindingsProps, "children">): VNode {
-  const { headline, detail } = statementOf(finding);
-  const cause = isCodeChange(finding) && finding.causes[0];
+function Evaluation({ result, finding, type }: Omit<FindingsProps, "changes">): VNode {
+  const { headline, detail } = finding;
   return (
     <div class="evaluation" data-tone={toneOf(finding)}>
-      <h3>
+      <h2>
         <Sentence text={headline} />
-      </h3>
+      </h2>
       <p>
-        <Sentence text={detail} /> {finding.isSideBySide && "A and B ran side by side."}{" "}
-        {cause && <SourceLink place={cause} />}
+        <Sentence text={detail} /> {finding.isSideBySide && "A and B ran side by side."}
         <CommitsLink finding={finding} />
       </p>
       <details>

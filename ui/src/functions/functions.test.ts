@@ -6,7 +6,8 @@ import fc from "fast-check";
 
 import { translatePyroscopeLink, translateSpanLink } from "../address/external-links.ts";
 import { combineRankings, formatMoney } from "./rankings.ts";
-import { levelsOn, meanWithin, topSeries } from "../chart/function-history.ts";
+import { levelsOn, topSeries } from "../chart/function-history.ts";
+import { meanWithin } from "../chart/series.ts";
 import { causesIn, listCallees, type EvaluatedEvent } from "../lines/callees.ts";
 import { distinguishingLabel, spanParts } from "../samples/listed-profiles.ts";
 import { parseSpanId, withPastedId } from "../selection/sample-ids.ts";

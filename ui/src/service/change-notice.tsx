@@ -1,5 +1,5 @@
-import type { ChangeEvent, PeakExplanation, Release } from "@hearth/findings";
-import { evaluationOf, isCodeChange, isRegression } from "@hearth/findings/verdicts";
+import type { ChangeEvent, ChangeExplanation, Release } from "@hearth/findings";
+import { evaluationOf, isCodeChange, isRegression, isUndecided } from "@hearth/findings/verdicts";
 import type { Params } from "@hearth/reports/text/address";
 import {
   describeCoincidence,
@@ -9,15 +9,14 @@ import {
   unmentionedRelease,
   windowOfSpike,
 } from "@hearth/reports/text/events";
-import { addFilter, anyOf, formatFilters } from "@hearth/reports/text/filters";
 import { profileType, typeParam } from "@hearth/reports/text/profile-types";
-import { formatWindow } from "@hearth/reports/text/time-range";
-import { formatRange, formatTime } from "@hearth/reports/text/times";
-import { shortVersion, splitStatement, toneOf, type Tone } from "@hearth/reports/text/verdicts";
+import { formatTime } from "@hearth/reports/text/times";
+import { shortVersion, toneOf, type Tone } from "@hearth/reports/text/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { linkTo, linkWith } from "../address/router.ts";
-import { CheckStatus, CommitsLink, LineLink, Sentence, SourceLink } from "../changes/finding-text.tsx";
+import { ExplanationFields } from "../changes/explanation-fields.tsx";
+import { CheckStatus, CommitsLink, LineLink, lineLinks, Sentence } from "../changes/finding-text.tsx";
 import { withoutReportedEvents } from "../changes/other-findings.ts";
 import { OutlierLink } from "../changes/outlier-link.tsx";
 import { useOtherFindings, useOutliers } from "../changes/use-changes.ts";
@@ -83,24 +82,18 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
   );
 }
 
-/** Explains the time window selected on the chart, or else the highest peak if it is unusual. */
-export function PeakNotice({ service }: ServiceProps): VNode | null {
-  const { data, error, isLoading, retry } = service.peak;
-  if (data && !isLoading && (service.window || data.difference))
-    return <Explanation service={service} peak={data} />;
-  if (!service.window || !(isLoading || error)) return null;
-  return (
-    <div class="change-notice peak-notice" aria-busy={isLoading}>
-      <p class="quiet">
-        {error ? `This window cannot be explained: ${error.message}` : "Comparing with the time around it…"}
-      </p>
-      {error && (
-        <button class="button" onClick={retry}>
-          Try again
-        </button>
-      )}
-    </div>
+/** Adds blame to the explanation of a window, if the code has changed since its baseline. */
+export function WindowVerdict({ service }: ServiceProps): VNode | null {
+  const { window, changes } = service;
+  if (!window || !changes.data) return null;
+  const event = changes.data.events?.find(
+    ({ finding, timeMs, after, isOver }) =>
+      isCodeChange(finding) &&
+      timeMs > (service.periods?.a.fromMs ?? Infinity) &&
+      timeMs < window.toMs &&
+      (!isOver || after.endMs > window.fromMs),
   );
+  return event ? <EventNotice service={service} typeId={changes.data.type.id} event={event} /> : null;
 }
 
 function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeEvent }): VNode {
@@ -108,19 +101,21 @@ function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeE
   const { finding, release } = event;
   const { headline, detail, time } = describeEvent(event, profileType(typeId), useNow());
   const tone = toneOf(finding);
-  const cause = isCodeChange(finding) ? finding?.causes[0] : undefined;
+  // A leak that a scan has found was not compared with anything, so it has only a cause.
+  const cause = isCodeChange(finding) && !finding?.explanation ? finding?.causes[0] : undefined;
   return (
     <Notice
       {...props}
       tone={event.isOver ? "quiet" : tone}
       sides={sidesOfEvent(event, service.range, service.matchers)}
       release={release}
+      explanation={finding?.explanation}
     >
       <b>
         <Sentence text={headline} />
       </b>
       <br />
-      <Sentence text={`${time}. ${detail}`} /> {cause?.reachedFrom && "The cost is at "}
+      <Sentence text={`${time}. ${detail}`} />{" "}
       {cause && <LineLink service={service.name} typeId={typeId} cause={cause} version={release?.version} />}
       {event.type === "spike" && (
         <a class="link" href={linkWith(windowOfSpike(event))}>
@@ -150,6 +145,7 @@ function ReleaseNotice({ release, ...props }: TypedProps & { readonly release: R
       tone={toneOf(finding)}
       sides={sidesOfRelease(release, props.service.range)}
       release={release}
+      explanation={isUndecided(finding) ? finding.explanation : undefined}
     >
       <b>
         {shortVersion(version)} arrived at {formatTime(timeMs, nowMs)}.
@@ -163,10 +159,11 @@ interface NoticeProps extends TypedProps {
   readonly tone: Tone;
   readonly sides: Params;
   readonly release: Release | undefined;
+  readonly explanation: ChangeExplanation | undefined;
   readonly children: ComponentChildren;
 }
 
-function Notice({ service, typeId, tone, sides, release, children }: NoticeProps): VNode {
+function Notice({ service, typeId, tone, sides, release, explanation, children }: NoticeProps): VNode {
   return (
     <div class="change-notice" data-tone={tone}>
       <p>{children}</p>
@@ -181,48 +178,13 @@ function Notice({ service, typeId, tone, sides, release, children }: NoticeProps
             : "Compare with the time before"}
         </span>
       </a>
-    </div>
-  );
-}
-
-function Explanation({ service, peak }: ServiceProps & { readonly peak: PeakExplanation }): VNode {
-  const { summary, labels, difference } = peak;
-  const nowMs = useNow();
-  const { headline, detail } = splitStatement(summary);
-  // `b` is the time of the peak, and `a` the baseline that it is compared with.
-  const [a, b] = [peak.a, peak.b].map((side) => side && { fromMs: side.startMs, toMs: side.endMs });
-  const added = labels.map(({ name, values }) => anyOf(name, values));
-  const narrowed = {
-    q: formatFilters(added.reduce(addFilter, [...service.filters])),
-    window: formatWindow(service.window ?? b),
-  };
-  const tone = difference && (difference.b > difference.a ? "more" : "less");
-  return (
-    <section class="change-notice peak-notice" aria-label="Explanation" data-tone={tone}>
-      <p>
-        <b>{headline}</b>{" "}
-        {a && b && (
-          <span class="quiet">
-            {formatRange(b, nowMs)}, against {formatRange(a, nowMs)}
-          </span>
-        )}
-        <br />
-        <Sentence text={detail} />{" "}
-        {difference?.hotspot && (
-          <>
-            {difference.hotspot.line > 0 && "See "}
-            <SourceLink
-              place={difference.hotspot}
-              linkOf={(params) => linkWith({ ...narrowed, ...params })}
-            />
-          </>
-        )}
-      </p>
-      {added.length > 0 && (
-        <a class="button" href={linkWith(narrowed)} title={formatFilters(added)}>
-          <span class="cut">Show only {labels.flatMap(({ values }) => values).join(", ")}</span>
-        </a>
+      {/* The page has room for one explanation, and that of the graph comes first. */}
+      {explanation && !service.peak.data?.difference && (
+        <ExplanationFields
+          explanation={explanation}
+          linkOf={lineLinks(service.name, typeId, release?.version)}
+        />
       )}
-    </section>
+    </div>
   );
 }

@@ -9,7 +9,8 @@ import { shortVersion, verdictLabel } from "@hearth/reports/text/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
 import { currentAddress, linkWith, setParams, useAddress } from "../address/router.ts";
-import { meanWithin, type FunctionSeries } from "../chart/function-history.ts";
+import type { FunctionSeries } from "../chart/function-history.ts";
+import { meanWithin } from "../chart/series.ts";
 import { hoveredSeries, TimeChart } from "../chart/time-chart.tsx";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton } from "../controls/menu.tsx";
@@ -28,6 +29,9 @@ export function ChartPane({ service }: ServiceProps): VNode {
   const { get } = useAddress();
   const showsTop = get("chart") === "functions";
   const { typeId } = service.selection;
+  // A gauge is compared at the highest point of the window, which would be too narrow to see.
+  const periods = service.peak.data?.difference &&
+    service.periods && { ...service.periods, ...(window && { b: window }) };
   const markers = (changes.data?.releases ?? []).map(({ timeMs, version, finding }) => ({
     timeMs,
     label: `${shortVersion(version)}: ${verdictLabel(finding)}`,
@@ -58,7 +62,14 @@ export function ChartPane({ service }: ServiceProps): VNode {
       </div>
       <Pane class="chart-box" query={chart}>
         {(data) => (
-          <TimeChart chart={data} type={data.type} markers={markers} window={window} onSelect={setWindow} />
+          <TimeChart
+            chart={data}
+            type={data.type}
+            markers={markers}
+            window={window}
+            periods={periods}
+            onSelect={setWindow}
+          />
         )}
       </Pane>
       {chart.data?.addsUp && <FunctionLegend series={chart.data.series} />}
@@ -68,7 +79,7 @@ export function ChartPane({ service }: ServiceProps): VNode {
 }
 
 function Headline({ service }: ServiceProps): VNode | null {
-  const { window } = service;
+  const { window, periods } = service;
   const nowMs = useNow();
   const [amount, meaning] = headlineOf(service) ?? [];
   if (!amount) return null;
@@ -78,6 +89,10 @@ function Headline({ service }: ServiceProps): VNode | null {
       <span class="quiet">
         {meaning}
         {window && ` from ${formatRange(window, nowMs)}`}
+        {window &&
+          periods &&
+          periods.a.fromMs !== periods.b.fromMs &&
+          `. The baseline is ${formatRange(periods.a, nowMs)}`}
       </span>
     </>
   );
@@ -148,6 +163,8 @@ function setWindow(window: TimeRange | undefined): void {
   const profile = findId(filters, [PROFILE_ID]);
   setParams({
     window: formatWindow(window),
+    baseline: "",
+    graph: "",
     ...(profile && { q: formatFilters(removeFilter(filters, profile)) }),
   });
 }

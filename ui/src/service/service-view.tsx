@@ -1,6 +1,6 @@
 import type { Params } from "@hearth/reports/text/address";
 import { sidesOfEvent } from "@hearth/reports/text/events";
-import { formatFilters } from "@hearth/reports/text/filters";
+import { formatFilters, splitSelector } from "@hearth/reports/text/filters";
 import { shortServiceName } from "@hearth/reports/text/names";
 import { CPU_TYPE_ID, profileType, typeParam } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
@@ -19,7 +19,7 @@ import { ProfilePanel } from "../profile/profile-panel.tsx";
 import { serverSource } from "../profile/source.ts";
 import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
 import { findId, labelFilters, SPAN_LABELS } from "../selection/sample-ids.ts";
-import { describeSelection, stackFilterParams } from "../selection/selection.ts";
+import { describeSelection, type Selection, stackFilterParams } from "../selection/selection.ts";
 import { ChartPane } from "./chart-pane.tsx";
 import { LabelList } from "./label-list.tsx";
 import { versionsOf } from "./labels.ts";
@@ -29,8 +29,10 @@ import "./service.css";
 const SpanSearch = onDemand(async () => (await import("../samples/span-search.tsx")).SpanSearch);
 const Lines = onDemand(async () => (await import("../lines/lines.tsx")).Lines);
 const ChangeNotice = onDemand(async () => (await import("./change-notice.tsx")).ChangeNotice);
+const WindowVerdict = onDemand(async () => (await import("./change-notice.tsx")).WindowVerdict);
 const VersionHint = onDemand(async () => (await import("./notes.tsx")).VersionHint);
-const PeakNotice = onDemand(async () => (await import("./change-notice.tsx")).PeakNotice);
+const PeakNotice = onDemand(async () => (await import("./peak-panel.tsx")).PeakNotice);
+const PeakDifference = onDemand(async () => (await import("./peak-panel.tsx")).PeakDifference);
 const InvalidFilters = onDemand(async () => (await import("./empty-states.tsx")).InvalidFilters);
 const NoProfiles = onDemand(async () => (await import("./empty-states.tsx")).NoProfiles);
 const MissingSymbols = onDemand(async () => (await import("./notes.tsx")).MissingSymbols);
@@ -63,7 +65,7 @@ function ContextBar({ service }: ServiceProps): VNode {
   const event = service.changes.data?.events?.[0];
   const q = service.hasValidFilters ? formatFilters(labelFilters(service.filters)) : get("q");
   const sides =
-    event && !service.window ? sidesOfEvent(event, range, q) : { a: q, b: q, ...comparedTimes(service) };
+    event && !service.window ? sidesOfEvent(event, range, q) : { a: q, b: q, ...comparedSides(service) };
   return (
     <div class="context">
       <h1 class="cut" title={name}>
@@ -94,7 +96,7 @@ function ContextBar({ service }: ServiceProps): VNode {
       </a>
       <ExportMenu
         name={name}
-        graphTitle={describeSelection(selection)}
+        graphTitle={describeSelection(selection) + (service.showsDifference ? ", against its baseline" : "")}
         loadTable={async (signal) =>
           functionTable(
             await serverSource(selection).load(ALL_ROWS, signal),
@@ -109,16 +111,23 @@ function ContextBar({ service }: ServiceProps): VNode {
 }
 
 /**
- * Returns the URL parameters for the two time ranges of the Compare page. Side B is the window that
- * the user selected in the chart, or else the chart's peak. Side A is the ordinary time that the
- * server compared it with, or else the time just before the window.
+ * Returns the URL parameters for the Compare page. Its sides are those of the explanation, or else
+ * the window that the user selected in the chart, and an ordinary time or the time just before it.
  */
-function comparedTimes({ window, peak }: Service): Params {
-  const { a, b, difference } = (!peak.isLoading && peak.data) || {};
-  if (!window)
-    return a && b && difference ? { afrom: a.startMs, ato: a.endMs, bfrom: b.startMs, bto: b.endMs } : {};
+function comparedSides({ window, peak }: Service): Params {
+  const { a: usual, selectionA: a, selectionB: b } = (!peak.isLoading && peak.data) || {};
+  if (a && b) {
+    const [older, newer] = [a, b].map(({ labelSelector }) => splitSelector(labelSelector).filters);
+    return { a: older, b: newer, afrom: a.start, ato: a.end, bfrom: b.start, bto: b.end };
+  }
+  if (!window) return {};
   const { fromMs, toMs } = window;
-  return { afrom: a?.startMs ?? 2 * fromMs - toMs, ato: a?.endMs ?? fromMs, bfrom: fromMs, bto: toMs };
+  return {
+    afrom: usual?.startMs ?? 2 * fromMs - toMs,
+    ato: usual?.endMs ?? fromMs,
+    bfrom: fromMs,
+    bto: toMs,
+  };
 }
 
 function Content({ service }: ServiceProps): VNode {
@@ -136,36 +145,27 @@ function Content({ service }: ServiceProps): VNode {
     );
   if (rangeTotals.data && !rangeTotals.data.usage && !rangeTotals.isLoading)
     return <NoProfiles service={service} totals={rangeTotals.data} />;
-  const type = profileType(selection.typeId);
-  const usage = selectionTotals.data?.profileTypes.find(({ profileTypeId }) => profileTypeId === type.id);
-  const hotspot = service.peak.data?.difference?.hotspot;
+  const { window, peak } = service;
+  // The explanation of a window decides which graph to load.
+  const isUndecided = window && peak.isLoading && get("graph") !== "profile";
+  const profileOf = (shown: Selection): VNode => <Profile service={service} selection={shown} />;
   return (
     <div class="service">
       <div class="fill">
         <ChartPane service={service} />
-        {(service.window || service.peak.data) && <PeakNotice service={service} />}
-        {rangeTotals.data && !service.window && <ChangeNotice service={service} />}
-        <ProfilePanel
-          source={serverSource(selection)}
-          format={type.formatTotal}
-          gaugeTotal={type.isGauge ? (usage?.level ?? NaN) : undefined}
-          unfilteredTotal={selection.filter && usage?.total}
-          causes={hotspot && [hotspot.functionName]}
-          versionCount={versionsOf(selectionTotals.data?.labels ?? [])?.valueCount}
-          lines={
-            <Lines
-              selection={selection}
-              functionName={get("fn")}
-              line={Number(get("line"))}
-              version={get("version")}
-              events={service.changes.data?.events}
-            />
-          }
-          hasLabelsTab
-        />
+        {(window || peak.data) && <PeakNotice service={service} />}
+        {rangeTotals.data &&
+          (window ? <WindowVerdict service={service} /> : <ChangeNotice service={service} />)}
+        {service.showsDifference ? (
+          <PeakDifference service={service} profileOf={profileOf} />
+        ) : isUndecided ? (
+          <div class="fill" aria-busy="true" />
+        ) : (
+          profileOf(selection)
+        )}
       </div>
       <section class={get("panes") === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
-        {rangeTotals.data?.omitsEbpf && type.isCpu && <SourceNote />}
+        {rangeTotals.data?.omitsEbpf && profileType(selection.typeId).isCpu && <SourceNote />}
         {service.changes.data && <ReleaseList service={service} />}
         <LabelList service={service} />
         {service.changes.data?.versionLabel === "" && (
@@ -173,5 +173,33 @@ function Content({ service }: ServiceProps): VNode {
         )}
       </section>
     </div>
+  );
+}
+
+function Profile({ service, selection }: ServiceProps & { readonly selection: Selection }): VNode {
+  const { get } = useAddress();
+  const totals = service.selectionTotals.data;
+  const type = profileType(selection.typeId);
+  const usage = totals?.profileTypes.find(({ profileTypeId }) => profileTypeId === type.id);
+  const cause = service.peak.data?.explanation?.line;
+  return (
+    <ProfilePanel
+      source={serverSource(selection)}
+      format={type.formatTotal}
+      gaugeTotal={type.isGauge ? (usage?.level ?? NaN) : undefined}
+      unfilteredTotal={selection.filter && usage?.total}
+      causes={cause && [cause.functionName]}
+      versionCount={versionsOf(totals?.labels ?? [])?.valueCount}
+      lines={
+        <Lines
+          selection={selection}
+          functionName={get("fn")}
+          line={Number(get("line"))}
+          version={get("version")}
+          events={service.changes.data?.events}
+        />
+      }
+      hasLabelsTab
+    />
   );
 }

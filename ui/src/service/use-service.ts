@@ -23,7 +23,8 @@ import { analysis } from "../api/client.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { useChanges, type Changes, type FindingsQuery } from "../changes/use-changes.ts";
 import { fetchChart } from "../chart/fetch-chart.ts";
-import { fetchNarrowedChart, fetchTopChart, type SplitChart } from "../chart/function-history.ts";
+import type { SplitChart } from "../chart/function-history.ts";
+import { withReloadHint } from "../controls/on-demand.tsx";
 import {
   filtersOf,
   findId,
@@ -65,6 +66,8 @@ export interface Service {
   readonly range: TimeRange;
   /** The part of `range` that the user has selected on the chart. */
   readonly window: TimeRange | undefined;
+  /** The time that the URL asks to compare the window with. */
+  readonly baseline: TimeRange | undefined;
   /** The profiles in the window, or in the whole range if there is no window. */
   readonly selection: Selection;
   /** Label totals ignore the filters on functions. */
@@ -74,6 +77,10 @@ export interface Service {
   readonly chart: Query<ServiceChart>;
   /** Explains the window, or else the highest peak. */
   readonly peak: Query<PeakExplanation>;
+  /** The times that `peak` compares: its baseline, A, and the peak itself, B. */
+  readonly periods: Record<"a" | "b", TimeRange> | undefined;
+  /** Whether the graph shows the difference that `peak` explains, instead of `selection`. */
+  readonly showsDifference: boolean;
   readonly changes: FindingsQuery<Changes>;
 }
 
@@ -90,6 +97,7 @@ export function useService(): Service {
   const name = get("service");
   const range = useTimeRange();
   const window = parseWindow(get("window"), range);
+  const baseline = window && parseWindow(get("baseline"), { fromMs: 0, toMs: range.toMs });
   const { filters, error } = parseFilters(get("q"));
   const matchers = formatFilters(labelFilters(filters));
   const whole = { typeId: get("type", CPU_TYPE_ID), selector: selectorOf(name, filters), ...range };
@@ -99,14 +107,19 @@ export function useService(): Service {
   const narrowTotals = useTotals(isNarrowed ? { ...whole, ...window } : undefined);
   // The chart keeps showing the surroundings of a window or a single profile.
   const charted = withoutIds({ ...whole, filter }, [PROFILE_ID]);
-  const chart = useHistory(useChart(rangeTotals, get("by")), charted);
+  const wholeChart = useChart(rangeTotals, get("by"));
+  const chart = useHistory(wholeChart, charted);
   const changes = useChanges(name, whole.typeId, range, matchers);
   // Explaining a peak is expensive, so for CPU, do it only if no known change explains the peak.
   const wantsPeak =
     window ||
     !profileType(whole.typeId).isCpu ||
-    (changes.data && !changes.data.events?.length && hasPeak(chart.data?.overall));
-  const canExplain = !filter && !findId(filters, ID_LABELS) && !error;
+    (changes.data && !changes.data.events?.length && hasPeak(wholeChart.data?.overall));
+  const canExplain = !findId(filters, ID_LABELS) && !error;
+  const peak = usePeak(wantsPeak && canExplain ? whole : undefined, window, baseline);
+  // A peak that nobody has selected must not replace a graph that the user came for.
+  const isBrowsing = !window && (filter || ["fn", "focus", "find"].some((each) => get(each)));
+  const graph = get("graph", isBrowsing ? "profile" : "difference");
   return {
     name,
     filters,
@@ -114,15 +127,22 @@ export function useService(): Service {
     hasValidFilters: !error,
     range,
     window,
+    baseline,
     selection: { ...whole, ...window, filter },
     selectionTotals: isNarrowed
       ? { ...narrowTotals, data: narrowTotals.data ?? rangeTotals.data }
       : rangeTotals,
     rangeTotals,
     chart,
-    peak: usePeak(wantsPeak && canExplain ? whole : undefined, window),
+    peak,
+    periods: peak.isLoading ? undefined : periodsOf(peak.data),
+    showsDifference: graph === "difference" && peak.data?.difference !== undefined,
     changes,
   };
+}
+
+function periodsOf({ a, b }: Partial<PeakExplanation> = {}): Service["periods"] {
+  return a && b && { a: { fromMs: a.startMs, toMs: a.endMs }, b: { fromMs: b.startMs, toMs: b.endMs } };
 }
 
 function hasPeak(levels: readonly number[] = []): boolean {
@@ -130,11 +150,17 @@ function hasPeak(levels: readonly number[] = []): boolean {
   return sorted.at(-1)! > MIN_PEAK_FACTOR * sorted[sorted.length >> 1]!;
 }
 
-function usePeak(whole: Selection | undefined, window: TimeRange | undefined): Query<PeakExplanation> {
+function usePeak(
+  whole: Selection | undefined,
+  window?: TimeRange,
+  baseline?: TimeRange,
+): Query<PeakExplanation> {
   const request = whole && {
     ...analysisFields(whole),
     windowStart: window?.fromMs ?? 0,
     windowEnd: window?.toMs ?? 0,
+    baselineStart: baseline?.fromMs ?? 0,
+    baselineEnd: baseline?.toMs ?? 0,
   };
   return useQuery(request && ["peak", request], (signal) => analysis("explainPeak", request!, signal));
 }
@@ -189,6 +215,9 @@ function useHistory(base: Query<ServiceChart>, selection: Selection): Query<Serv
   const query = useQuery(
     isWanted && whole ? ["history", selection, functionName, showsTop, whole.grid, whole.splitBy] : undefined,
     async (signal): Promise<ServiceChart> => {
+      const { fetchNarrowedChart, fetchTopChart } = await withReloadHint(
+        import("../chart/function-history.ts"),
+      );
       const chart = await (showsTop
         ? fetchTopChart(whole!, selection, signal)
         : fetchNarrowedChart(whole!, { selection, functionName }, signal));

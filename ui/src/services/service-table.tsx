@@ -16,13 +16,7 @@ import { formatChange, formatSigned, plural } from "@hearth/reports/text/numbers
 import { isEquivalentType, profileType, typeParam } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 import { describeActivity, formatDuration, formatTime } from "@hearth/reports/text/times";
-import {
-  describeAcceptance,
-  shortVersion,
-  statementOf,
-  toneOf,
-  upgradeOf,
-} from "@hearth/reports/text/verdicts";
+import { describeAcceptance, shortVersion, toneOf, upgradeOf } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
@@ -323,7 +317,7 @@ function ReleaseSummary({
   const nowMs = useNow();
   const { version, timeMs, finding } = release;
   if (!finding) return null;
-  const { headline, detail } = statementOf(finding);
+  const { headline, detail } = finding;
   const link = linkTo("compare", { service, type: typeParam(typeId), ...sidesOfRelease(release, range) });
   return (
     <small class="checked-release quiet">

@@ -46,5 +46,5 @@ export function useTimeRange(): TimeRange {
 /** Sets the page's time range, and clears `window`, the part of it that the user has selected. */
 export function setTimeRange({ from, to }: RangeText): void {
   if (to === "now") advanceNow();
-  setParams({ from, to: to === "now" ? "" : to, window: "" });
+  setParams({ from, to: to === "now" ? "" : to, window: "", baseline: "" });
 }

@@ -75,7 +75,7 @@ export function matchersOf({ distinct }: Workload): string[] {
   );
 }
 
-export function matcher(name: string, operator: "=" | "!=" | "=~", value: string): string {
+export function matcher(name: string, operator: "=" | "!=" | "=~" | "!~", value: string): string {
   return `${/^\w+$/u.test(name) ? name : JSON.stringify(name)}${operator}${JSON.stringify(value)}`;
 }
 

@@ -4,13 +4,13 @@
  * from the totals, and the findings service runs them and keeps the results, so that the next plan
  * asks only for those that are missing or out of date.
  */
-import type { Drift, Finding } from "../regressions/finding.ts";
+import { type Drift, type Finding, withDetail, withPlace, withSummary } from "../regressions/finding.ts";
 import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
 import type { WorkloadId } from "../changes/workloads.ts";
 import { describeCohort } from "../sides/choose-sides.ts";
 import type { Cohort } from "../sides/cohorts.ts";
 import type { Sides } from "../regressions/row-table.ts";
-import { asWord, isRegression, withFacts } from "../verdicts.ts";
+import { asWord, isRegression } from "../verdicts.ts";
 
 /** Identifies a check or a regression among those of one service and profile type. */
 export interface RecordKey {
@@ -152,8 +152,8 @@ export function plannedSides({ a, b, planned }: FinishedComparison): Sides<Side>
 
 export function findingOf(check: FinishedComparison): CheckedFinding {
   const { a, b, drift, program: workload } = check;
-  const finding = { ...check.finding, summary: [check.finding.summary, ...describeSides(check)].join(" ") };
-  if (finding.verdict === "too_early") return withFacts(finding);
+  const finding = withPlace(withDetail(check.finding, ...describeSides(check)), b.labelSelector);
+  if (finding.verdict === "too_early") return finding;
   const selection = ({ labelSelector, start, end }: Side): ComparedSelection => ({
     labelSelector,
     start,
@@ -161,9 +161,9 @@ export function findingOf(check: FinishedComparison): CheckedFinding {
   });
   const version = isRegression(finding) && b.version;
   const told = drift ? asDrift(finding, drift) : finding;
-  return withFacts({
+  return withSummary({
     ...told,
-    ...(workload?.name && { workload: workload.name, summary: `In ${workload.name}: ${told.summary}` }),
+    ...(workload?.name && { workload: workload.name, headline: `In ${workload.name}: ${told.headline}` }),
     a: selection(a),
     b: selection(b),
     ...(version && { version }),
@@ -199,5 +199,8 @@ function describeSides({
 
 function asDrift(finding: Finding, drift: Drift): Finding {
   const since = `Compared with ${asWord(drift.sinceVersion)}, ${drift.releaseCount} releases earlier`;
-  return { ...finding, drift, summary: `${since}, ${finding.summary} No single release stands out.` };
+  return withDetail(
+    { ...finding, drift, headline: `${since}, ${finding.headline}` },
+    "No single release stands out.",
+  );
 }

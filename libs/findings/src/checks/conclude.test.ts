@@ -25,3 +25,25 @@ it.each([
 
   expect(finding.verdict === "slower").toBe(isRegression);
 });
+
+it.each([
+  { verdict: "unclear", plan: PLAN, b: SIDE },
+  { verdict: "too_early", plan: { ...PLAN, isComplete: false }, b: { ...SIDE, end: 300_000 } },
+])("keeps the explanation of a rise whose verdict is $verdict", ({ verdict, plan, b }) => {
+  const explanation = {
+    amount: { profileTypeId: "process_cpu:cpu:nanoseconds:cpu:nanoseconds", a: 1e9, b: 2e9 },
+  };
+  const chosen = {
+    pairs: [{ a: SIDE, b, cohort: { region: "eu" } }],
+    otherwise: NO_SAMPLES,
+    isReplacement: false,
+  };
+
+  const { finding } = conclude(plan, chosen, [{ ...SLIGHT, change: 0.05, explanation }]);
+
+  expect(finding).toMatchObject({
+    verdict,
+    explanation,
+    summary: expect.stringContaining("1 core to 2 cores"),
+  });
+});

@@ -9,7 +9,7 @@ import { largest } from "@hearth/analysis/statistics";
 import { idPattern, KNOWN_TYPES, withEquivalents } from "@hearth/labels/known-types";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
-import type { Finding } from "../regressions/finding.ts";
+import { type Finding, withDetail, withSummary } from "../regressions/finding.ts";
 import type { ChosenSides } from "../sides/choose-sides.ts";
 import { lengthOf } from "../sides/profiled-time.ts";
 import { MIN_EARLY_CHANGE, MIN_LONE_CHANGE, MIN_SIDE_MS } from "../thresholds.ts";
@@ -44,7 +44,11 @@ export function conclude(
   const results = chosen.pairs.map(({ a, b, cohort }, i): Result => {
     const result = { a, b, pool: cohort, finding: findings[i]! };
     const doubt = doubtAbout(plan, result, findings);
-    return doubt ? { ...result, finding: { ...chosen.otherwise, ...doubt } } : result;
+    if (!doubt) return result;
+    // The doubt is about the blame. The measured difference stands.
+    const { explanation } = result.finding;
+    const finding = { ...chosen.otherwise, ...doubt, detail: "", ...(explanation && { explanation }) };
+    return { ...result, finding: withSummary(finding) };
   });
   const regressions = results.filter(({ finding }) => isRegression(finding));
   const result =
@@ -110,14 +114,14 @@ function doubtAbout(
   { type, isComplete }: Comparison,
   { b, pool: cohort = {}, finding }: Result,
   all: readonly Finding[],
-): Pick<Finding, "verdict" | "summary"> | undefined {
+): Pick<Finding, "verdict" | "headline"> | undefined {
   if (finding.verdict !== "slower") return undefined;
   const seen = `${inBackticks(finding.causes[0]?.functionName ?? "")} seems to cost more`;
   if (type === "release" && !isComplete && lengthOf(b) < MIN_SIDE_MS && finding.change < MIN_EARLY_CHANGE)
-    return { verdict: "too_early", summary: `Too early to tell: ${seen}, which may be a warm-up.` };
+    return { verdict: "too_early", headline: `Too early to tell: ${seen}, which may be a warm-up.` };
   const isLone = Object.keys(cohort).length > 0 && all.filter(isRegression).length === 1;
   return isLone && (finding.changeLow < MIN_LONE_CHANGE || finding.mayBeTraffic)
-    ? { verdict: "unclear", summary: `Cannot tell: ${seen}, but so far only in one group of instances.` }
+    ? { verdict: "unclear", headline: `Cannot tell: ${seen}, but so far only in one group of instances.` }
     : undefined;
 }
 
@@ -140,5 +144,5 @@ export function withAllocator(finding: Finding, allocations: Finding): Finding {
   const sentence =
     `${inBackticks(allocator.functionName)} allocates more, which adds about ` +
     `${Math.round(100 * allocator.change)}% to the bytes that the same work allocates.`;
-  return { ...finding, allocator, summary: `${finding.summary} ${sentence}` };
+  return withDetail({ ...finding, allocator }, sentence);
 }

@@ -4,7 +4,7 @@ import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { withAcceptance } from "../acceptances.ts";
 import type { CheckedFinding, Release, ServiceFinding } from "../changes/change-report.ts";
 import { CHECKED_KINDS, CPU_TIME, GOROUTINES, HEAP, isWaiting, kindOf, LOCKS } from "../checked-types.ts";
-import type { Acceptance, FindingCause } from "../regressions/finding.ts";
+import { type Acceptance, type FindingCause, withDetail } from "../regressions/finding.ts";
 import { MAX_SIDE_EFFECT } from "../thresholds.ts";
 import { inBackticks } from "../verdicts.ts";
 import { findingOf, type Regression, type ServiceAndType } from "./check.ts";
@@ -130,8 +130,7 @@ function mentioning(finding: CheckedFinding, duplicates: readonly ListedRegressi
     return kindOf(profileTypeId)!.noun + (isNamed ? "" : ` (${inBackticks(name)})`);
   });
   return {
-    ...finding,
-    summary: `${finding.summary} It also shows in ${places.join(" and in ")}.`,
+    ...withDetail(finding, `It also shows in ${places.join(" and in ")}.`),
     otherProfileTypeIds: duplicates.map(({ profileTypeId }) => profileTypeId),
   };
 }

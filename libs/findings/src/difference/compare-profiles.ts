@@ -26,19 +26,19 @@ import type { Estimate } from "@hearth/analysis/estimate";
 
 import type { LevelUnit } from "../amounts.ts";
 import { blindSpotOf } from "../blind-spot.ts";
-import { alignTotals, describeCode, describeLevels, type Difference, differenceOf } from "./difference.ts";
+import { alignTotals, type Difference, differenceOf, explainDifference } from "./difference.ts";
 import { MIN_CHANGE } from "../thresholds.ts";
-import { withFacts } from "../verdicts.ts";
+import { isCodeChange } from "../verdicts.ts";
 import { attribute } from "../regressions/attribution.ts";
 import type { Build } from "../regressions/builds.ts";
 import { mapSides, type Sides, totalOf } from "../regressions/row-table.ts";
 import {
+  cannotTell,
   findingOf,
   type FindingOptions,
-  NO_SAMPLES,
   NOTHING_MEASURED,
 } from "../regressions/compare-aggregates.ts";
-import { type Finding, pointEstimate } from "../regressions/finding.ts";
+import { type Finding, pointEstimate, withSummary } from "../regressions/finding.ts";
 import { measure } from "../regressions/measure.ts";
 import { NO_ROW_CHANGES, type RowChange, type RowChanges, rowChangesOf } from "../regressions/row-changes.ts";
 
@@ -58,6 +58,8 @@ export interface ComparedProfiles {
   readonly builds?: Sides<Build>;
   /** See `newVersionOf`. */
   readonly newVersion?: string | undefined;
+  /** Whether the displayed level of A is scaled to as many instances as B has. */
+  readonly isAgainstPeers?: boolean;
 }
 
 interface ComparedAggregates extends Coverage {
@@ -150,8 +152,6 @@ export interface ComparedCallPair extends CallPair, RowChange {
   readonly b: number;
 }
 
-const NO_WHOLE_PROFILE = { ...NO_SAMPLES, summary: "Cannot tell: one side is shorter than a profile." };
-
 /**
  * Compares two profiles. It states their difference, and then splits that into two parts: the
  * change in load, and the change in what the same work costs.
@@ -175,7 +175,6 @@ export function compareProfiles(
       selfByOwner: selfByOrigin(side),
     })),
     ...overall,
-    ...(overall.finding && { finding: withFacts(overall.finding) }),
     ...listsOf(both, testRows(), options),
     ...rest,
   };
@@ -186,10 +185,7 @@ export function compareAmounts(sides: ComparedProfiles, options: AnalysisOptions
   return sumSides(sides, options).difference;
 }
 
-/**
- * Like {@link compareProfiles}, without the lists and graphs. The caller must apply `withFacts`,
- * which opens the finding's summary with the measured amounts.
- */
+/** Like {@link compareProfiles}, without the lists and graphs. */
 export function compareStatistics(
   sides: ComparedProfiles,
   options: ComparisonOptions,
@@ -220,10 +216,11 @@ export function compareStatistics(
       { ...options, totalChange, ...(!options.levelsAreTotals && { level: profiled.a }), builds },
     );
   const loadRatio = 1 + (finding?.loadChange ?? 0);
-  const facts = [describeLevels, describeCode].map((tell) => tell(difference, options)).join(" ");
   const finalFinding = options.isSameCode
     ? withoutEvaluation(difference, options.profileTypeId)
-    : (finding ?? NO_WHOLE_PROFILE);
+    : (finding ?? cannotTell("one side is shorter than a profile"));
+  const cause = isCodeChange(finalFinding) ? finalFinding.causes[0] : undefined;
+  const explanation = explainDifference(difference, options, cause);
   const overall = {
     difference,
     scales: { work: (share * profiledRatio) / loadRatio, rate: share * displayedRatio, share },
@@ -232,7 +229,7 @@ export function compareStatistics(
     sameWorkChange: isGauge ? totalChange : (finding?.change ?? 0),
     unchangedShare: measurement?.tests.unchangedShare ?? 0,
     ...(hasBothSides && {
-      finding: { ...finalFinding, facts, ...(sampledBucketsMs && { isSampled: true }) },
+      finding: withSummary({ ...finalFinding, explanation, ...(sampledBucketsMs && { isSampled: true }) }),
     }),
   };
   const testRows = () => (measurement ? rowChangesOf(measurement, sums, isGauge) : NO_ROW_CHANGES);
@@ -255,28 +252,28 @@ function sumSides(sides: ComparedProfiles, options: AnalysisOptions, exact?: Who
     totals,
     ({ total }, key) => total && ((aggregates[key][0]?.samplingInterval ?? 0) * levels[key]) / total,
   );
-  return {
-    attribution,
-    sums,
-    totals,
-    difference: differenceOf(
-      { attribution, self, isGauge },
-      totals,
-      levels,
-      Math.max(samplingIntervals.a, samplingIntervals.b),
-    ),
+  const samplingInterval = Math.max(samplingIntervals.a, samplingIntervals.b);
+  const difference: Difference = {
+    ...differenceOf({ attribution, self, isGauge }, totals, levels, samplingInterval),
+    ...(sides.isAgainstPeers && { isAgainstPeers: true }),
   };
+  return { attribution, sums, totals, difference };
 }
 
-function withoutEvaluation({ a, b, hotspot }: Difference, profileTypeId: string): Finding {
+function withoutEvaluation({ a, b, hotspot }: Difference, profileTypeId: string): Omit<Finding, "summary"> {
   const blindSpot = blindSpotOf(profileTypeId);
   const change = a && b / a - 1;
   return {
     ...NOTHING_MEASURED,
     verdict: hotspot || Math.abs(change) >= MIN_CHANGE ? "changed" : "unchanged",
-    summary: "",
+    headline: "",
+    detail: "",
     ...pointEstimate(change),
-    ...(blindSpot && { verdict: "unclear", summary: `Cannot tell whether memory leaks. ${blindSpot}` }),
+    ...(blindSpot && {
+      verdict: "unclear",
+      headline: "Cannot tell whether memory leaks.",
+      detail: blindSpot,
+    }),
   };
 }
 

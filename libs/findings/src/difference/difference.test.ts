@@ -35,54 +35,64 @@ function compare(a: Costs, b: Costs, { profileTypeId = CPU, samplingInterval = 0
 
 const USUAL = { "serve;list": 0.5, "serve;price": 0.3, "serve;ship": 0.2 };
 
-describe("the facts of a comparison", () => {
-  it.each<{ name: string; a?: Costs; b: Costs; profileTypeId?: string; want: string }>([
-    { name: "equal sides", b: USUAL, want: "CPU stayed at 1 core. No function measurably differs." },
+describe("the fields of a comparison", () => {
+  it.each<{ name: string; a?: Costs; b: Costs; profileTypeId?: string; path: string; change?: number }>([
+    { name: "equal sides", b: USUAL, path: "" },
+    { name: "more load", b: { "serve;list": 1, "serve;price": 0.6, "serve;ship": 0.4 }, path: "even" },
     {
-      name: "more load",
-      b: { "serve;list": 1, "serve;price": 0.6, "serve;ship": 0.4 },
-      want: "CPU rose from 1 core to 2 cores (+1 core). The difference is spread evenly across the code.",
+      name: "a rise in many small functions",
+      b: { ...USUAL, ...Object.fromEntries(["a", "b", "c", "d", "e"].map((name) => [`serve;${name}`, 0.1])) },
+      path: "",
     },
     {
       name: "a new call",
       b: { ...USUAL, "serve;export;render;sort.Slice;sort.partition": 4 },
-      want: "CPU rose from 1 core to 5 cores (+4 cores). All of it is under `main.render`, mostly in `sort.Slice`.",
+      path: "main.serve main.export main.render sort.Slice",
+      change: 4,
     },
     {
       name: "a fall",
       b: { ...USUAL, "serve;price": 0.1 },
-      want: "CPU fell from 1 core to 0.8 cores (-0.2 cores). All of it is under `main.price`.",
+      path: "main.main main.serve main.price",
+      change: -0.2,
     },
     {
       name: "a path with several costly functions",
       b: { ...USUAL, "serve;query;read": 0.4, "serve;query;sum": 0.35, "serve;query;sort": 0.25 },
-      want: "All of it is under `main.query`. The largest changes are in `main.read` (+0.4 cores), `main.sum` (+0.35 cores) and `main.sort` (+0.25 cores).",
+      path: "main.main main.serve main.query",
+      change: 1,
     },
     {
       name: "cost that moved",
       b: { ...USUAL, "serve;price": 0, "serve;quote": 0.3 },
-      want: "stayed at 1 core. A change of +0.3 cores is under `main.quote`. The largest changes are in `main.price` (-0.3 cores) and",
+      path: "main.main main.serve main.quote",
+      change: 0.3,
     },
     {
       name: "work that gave way to idle time",
       b: { ...USUAL, "serve;price": 0, "ThreadPoolExecutor.getTask": 0.3 },
-      want: "A change of -0.3 cores is under `main.price`.",
+      path: "main.main main.serve main.price",
+      change: -0.3,
     },
     {
       name: "a function that is nearly all of the program",
       a: { work: 0.98, log: 0.02 },
       b: { work: 1.98, log: 0.02 },
-      want: "All of it is under `main.work`.",
+      path: "main.main main.work",
+      change: 1,
     },
     {
       name: "an old leak in two functions",
       profileTypeId: HEAP,
       a: { load: 0.05, "keep;key": 0.5, "keep;value": 0.5 },
       b: { load: 0.05, "keep;key": 0.6, "keep;value": 0.6 },
-      want: "Live heap per instance rose from 1.05 GB to 1.25 GB (+200 MB). All of it is under `main.keep`",
+      path: "main.main main.keep",
+      change: 0.2,
     },
-  ])("describe $name", ({ a = USUAL, b, want, ...options }) => {
-    expect(compare(a, b, options).finding?.summary).toContain(want);
+  ])("have the call path of $name", ({ a = USUAL, b, path, change = 0, ...options }) => {
+    const callPath = compare(a, b, options).finding!.explanation!.callPath!;
+    expect(callPath.isEven ? "even" : callPath.frames.join(" ")).toBe(path);
+    expect((callPath.change ?? 0) / 1e9).toBeCloseTo(change);
   });
 
   it("name the line that gained most, and not the one that costs most", () => {

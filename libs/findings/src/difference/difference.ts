@@ -4,13 +4,14 @@
  * are *levels*: values per second, or a gauge's mean per instance. A *hotspot* is a function under
  * which much of the difference lies.
  */
-import { type CallPair, type FunctionTotals, ownValues, TotalsSum } from "@hearth/analysis";
+import { type CallPair, type FunctionTotals, TotalsSum } from "@hearth/analysis";
 import { isSamplingNoise } from "@hearth/analysis/estimate";
-import { isGauge, knownType } from "@hearth/labels/known-types";
 
+import type { LevelUnit } from "../amounts.ts";
+import type { ChangeExplanation } from "../explanation.ts";
+import { isEven } from "../regressions/evenness.ts";
+import type { FindingCause } from "../regressions/finding.ts";
 import { mapSides, type Sides } from "../regressions/row-table.ts";
-import { inBackticks } from "../verdicts.ts";
-import { changeText, levelText, type LevelUnit, partText, resourceOf } from "../amounts.ts";
 import { type ComparedTree, findHotspot, type Hotspot } from "./hotspot.ts";
 
 /** The JSON form of `hearth.v1.Difference`, which documents the fields. All values are levels. */
@@ -18,13 +19,12 @@ export interface Difference extends Sides<number> {
   readonly calls: readonly (CallPair & Sides<number>)[];
   readonly callCount: number;
   readonly hotspot?: Hotspot;
+  readonly isAgainstPeers?: boolean;
 }
 
 const MAX_CALLS = 100;
 /** A smaller difference, as a fraction of the larger side, is an error of rounding. */
 const ROUNDING = 1e-9;
-/** The summary names up to three functions, each with at least a fifth of the largest change. */
-const NAMED = { count: 3, minShare: 0.2 };
 /**
  * Noise can turn a smaller difference into any shape, so we say "spread evenly" only from this
  * share of the larger side on.
@@ -76,56 +76,40 @@ export function alignTotals(
   });
 }
 
-/** Returns a sentence such as "CPU rose from 0.2 cores to 1 core (+0.8 cores)." */
-export function describeLevels(levels: Sides<number>, unit: LevelUnit): string {
-  const { profileTypeId } = unit;
-  const resource = knownType(profileTypeId)?.title ?? resourceOf(profileTypeId);
-  const subject = `${resource[0]!.toUpperCase()}${resource.slice(1)}${isGauge(profileTypeId) ? " per instance" : ""}`;
-  const { a, b } = mapSides(levels, (level) => levelText(level, unit));
-  if (a === b) return `${subject} stayed at ${a}.`;
-  const change = levels.b - levels.a;
-  return `${subject} ${change > 0 ? "rose" : "fell"} from ${a} to ${b} (${changeText(change, unit)}).`;
-}
-
 /**
- * Names the functions that make up a difference, or says that it is spread evenly.
+ * Explains a difference, apart from its place.
  *
- * @param whole - the change that shares refer to, if the difference is only a part of it.
+ * @param cause - the function that a verdict blames. It takes the place of the hotspot, because a
+ *   verdict allows for the load, and for lines that have moved.
  */
-export function describeCode({ a, b, calls, hotspot }: Difference, unit: LevelUnit, whole = b - a): string {
-  if (calls.length === 0) return "No function measurably differs.";
-  if (!hotspot && sizeOf({ a, b }) >= MIN_EVEN_CHANGE * Math.max(a, b) && isEven(calls, { a, b }))
-    return "The difference is spread evenly across the code.";
-  const byFunction = ownValues({ calls: calls.map((call) => ({ ...call, value: call.b - call.a })) });
-  const changes = [...byFunction].sort(([, x], [, y]) => Math.abs(y) - Math.abs(x));
-  const least = NAMED.minShare * Math.max(Math.abs(changes[0]![1]), hotspot ? sizeOf(hotspot) : 0);
-  const named = changes.slice(0, NAMED.count).filter(([, change]) => Math.abs(change) >= least);
-  const list = named.map(([name, change]) => `${inBackticks(name)} (${changeText(change, unit)})`);
-  const largest = `The largest ${list.length > 1 ? "changes are" : "change is"} in ${new Intl.ListFormat("en-GB").format(list)}.`;
-  if (!hotspot) return largest;
-  const first = describeHotspot(hotspot, whole, unit);
-  const mentioned = new Set([hotspot.functionName, hotspot.callee, hotspot.reachedFrom]);
-  return named.every(([name]) => mentioned.has(name)) ? first : `${first} ${largest}`;
-}
-
-function describeHotspot(hotspot: Hotspot, whole: number, unit: LevelUnit): string {
-  const { functionName, callee, a, b } = hotspot;
-  const place = `under ${inBackticks(functionName)}${callee && `, mostly in ${inBackticks(callee)}`}`;
-  const entry = hotspot.reachedFrom && ` It is reached from ${inBackticks(hotspot.reachedFrom)}.`;
-  return `${partText(b - a, whole, unit)} is ${place}.${entry}`;
-}
-
-/**
- * Tells whether the calls changed roughly in proportion to the whole. The lack of a hotspot doesn't
- * prove that: many small functions can make up a difference while all others stay as they were.
- */
-function isEven(calls: Difference["calls"], whole: Sides<number>): boolean {
-  const ratio = whole.b / whole.a;
-  const uneven = calls.reduce(
-    (sum, { a, b }) => sum + Math.max(0, Math.sign(ratio - 1) * (b - a * ratio)),
-    0,
-  );
-  return uneven < sizeOf(whole) / 2;
+export function explainDifference(
+  difference: Difference,
+  unit: LevelUnit,
+  cause?: FindingCause,
+): ChangeExplanation {
+  const { a, b, calls, hotspot, isAgainstPeers } = difference;
+  const { profileTypeId, levelsAreTotals } = unit;
+  const amount = {
+    profileTypeId,
+    a,
+    b,
+    ...(levelsAreTotals && { levelsAreTotals }),
+    ...(isAgainstPeers && { isAgainstPeers }),
+  };
+  const blamed = cause ?? hotspot;
+  if (!blamed) {
+    const isLarge = calls.length > 0 && sizeOf(difference) >= MIN_EVEN_CHANGE * Math.max(a, b);
+    return { amount, callPath: { frames: [], isEven: isLarge && isEven(calls, difference) } };
+  }
+  const { functionName, callee, file, line } = blamed;
+  const isHotspot = hotspot?.functionName === functionName;
+  const callers = isHotspot ? hotspot.callers : [cause?.reachedFrom?.functionName ?? ""];
+  const frames = [...callers, functionName, callee].filter(Boolean);
+  return {
+    amount,
+    callPath: { frames, ...(isHotspot && { change: hotspot.b - hotspot.a }), isEven: false },
+    line: { functionName, file, line },
+  };
 }
 
 function sizeOf({ a, b }: Sides<number>): number {

@@ -7,18 +7,27 @@
 import { isGauge } from "@hearth/labels/known-types";
 
 import { mapSides, type Sides } from "../regressions/row-table.ts";
-import type { MeasuredPeriod } from "../changes/change-report.ts";
-import { asWord } from "../verdicts.ts";
-import { partText } from "../amounts.ts";
-import { describeCode, describeLevels, type Difference } from "./difference.ts";
-import { FALLBACK_LABELS, findLabelChanges, type LabelChange, type TalliedSide } from "./label-changes.ts";
+import type { ComparedSelection, MeasuredPeriod } from "../changes/change-report.ts";
+import type { ChangeExplanation, LabelChange } from "../explanation.ts";
+import { type Difference, explainDifference } from "./difference.ts";
+import { FALLBACK_LABELS, findLabelChanges, type TalliedSide } from "./label-changes.ts";
 import type { PeakPeriods } from "./periods.ts";
 
 /** The JSON form of `hearth.v1.ExplainPeakResponse`, which documents the fields. */
 export interface PeakExplanation extends Partial<Sides<MeasuredPeriod>> {
-  readonly summary: string;
-  readonly labels: readonly LabelChange[];
+  readonly outcome: "explained" | "usual" | "instances_changed" | "no_samples" | "no_baseline";
+  readonly explanation?: ChangeExplanation;
   readonly difference?: Difference;
+  readonly selectionA?: ComparedSelection;
+  readonly selectionB?: ComparedSelection;
+}
+
+/** The difference within the samples that a peak's labels select. */
+export interface ComparedPeak {
+  readonly difference: Difference;
+  readonly selections: Sides<ComparedSelection>;
+  /** Whether side A consists of other instances, because those of side B are new. */
+  readonly isAgainstPeers: boolean;
 }
 
 export interface LocatedPeak extends Sides<MeasuredPeriod> {
@@ -51,47 +60,49 @@ export function locatePeak(
   // A label can make a peak unusual by itself: one hot pod among hundreds hardly moves their total,
   // and an endpoint whose requests start to wait may not move it at all.
   const isUnusual =
-    isLarge || telling.some((label) => isSelected || label.isSampleLabel || size > z * periods.noise);
+    periods.hasGivenBaseline ||
+    isLarge ||
+    telling.some((label) => isSelected || label.isSampleLabel || size > z * periods.noise);
   return { a, b, labels: isUnusual ? labels : [], isUnusual };
 }
 
 /**
- * Puts a peak into words.
+ * Explains a peak within the profiles that `question` selects.
  *
  * @param peak - undefined if there is no time to compare with.
- * @param difference - the difference within the samples that the peak's labels select. It is
- *   undefined unless the peak is unusual.
+ * @param compared - undefined unless the peak is unusual.
  */
 export function explainPeak(
   peak: LocatedPeak | undefined,
-  difference: Difference | undefined,
-  profileTypeId: string,
+  compared: ComparedPeak | undefined,
+  question: { readonly profileTypeId: string; readonly labelSelector: string },
 ): PeakExplanation {
-  if (!peak) return { summary: "There is no time to compare with. Choose a longer time range.", labels: [] };
+  if (!peak) return { outcome: "no_baseline" };
   const { a, b, labels } = peak;
-  if (b.level === 0) return { a, b, labels: [], summary: "There are no samples in that time." };
-  const levels = describeLevels({ a: a.level, b: b.level }, { profileTypeId });
-  if (!difference) return { a, b, labels, summary: `${levels} That is within the usual variation.` };
-  // The mean of all instances says little about the one that grew.
-  const place = isGauge(profileTypeId) && labels.find(({ isSampleLabel }) => !isSampleLabel);
+  const { profileTypeId, labelSelector } = question;
+  if (b.level === 0) return { outcome: "no_samples", a, b };
+  const amount = { profileTypeId, a: a.level, b: b.level };
+  if (!compared) return { outcome: "usual", a, b, explanation: { amount } };
+  const { difference, selections, isAgainstPeers } = compared;
+  const instances = isGauge(profileTypeId) && labels.find(({ isSampleLabel }) => !isSampleLabel);
   // In a steady fleet, an instance changes by more than its part of the mean does.
-  if (place && (difference.b - difference.a) / place.change < MIN_OWN_CHANGE)
-    return { a, b, labels: [], summary: `${levels} Instances have come or gone, which moves the mean.` };
-  const own = describeLevels(difference, { profileTypeId }).replace(/^.* per instance/u, "There, it");
-  const sentences = [
-    levels,
-    describeLabels(peak, profileTypeId),
-    ...(place ? [own] : []),
-    describeCode(difference, { profileTypeId }, isGauge(profileTypeId) ? undefined : b.level - a.level),
-  ];
-  return { a, b, labels, difference, summary: sentences.join(" ") };
-}
-
-function describeLabels({ a, b, labels }: LocatedPeak, profileTypeId: string): string {
-  if (labels.length === 0) return "No label value stands out.";
-  const parts = labels.map(({ name, values, change, isSampleLabel }) => {
-    const place = `${isSampleLabel ? "in" : "on"} ${asWord(name)}=${values.map(asWord).join(" or ")}`;
-    return `${partText(change, b.level - a.level, { profileTypeId })} is ${place}.`;
-  });
-  return parts.join(" ");
+  if (instances && (difference.b - difference.a) / instances.change < MIN_OWN_CHANGE)
+    return { outcome: "instances_changed", a, b, explanation: { amount } };
+  // The mean of all instances says little about the one that grew, and a new instance has no level
+  // before the peak. Both have the amounts of the difference instead.
+  const isOwnAmount = instances || (isAgainstPeers && labels.length === 0);
+  const explanation = {
+    ...explainDifference(difference, { profileTypeId }),
+    ...(!isOwnAmount && { amount }),
+    place: { labelSelector, labels },
+  };
+  return {
+    outcome: "explained",
+    a: { ...a, startMs: selections.a.start, endMs: selections.a.end },
+    b,
+    explanation,
+    difference,
+    selectionA: selections.a,
+    selectionB: selections.b,
+  };
 }

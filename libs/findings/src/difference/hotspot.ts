@@ -10,6 +10,7 @@
 import {
   type FunctionSums,
   nodeTotals,
+  parseFunctionName,
   sourceFileOf,
   sumFunctions,
   selfByFunctionNode,
@@ -25,7 +26,7 @@ import { MIN_CHANGE } from "../thresholds.ts";
 /** The JSON form of `hearth.v1.Hotspot`, which documents the fields. */
 export interface Hotspot extends SourceLine, Sides<number> {
   readonly callee: string;
-  readonly reachedFrom: string;
+  readonly callers: readonly string[];
 }
 
 export interface ComparedTree {
@@ -43,9 +44,10 @@ const MIN_SHARE = 0.25;
  * and more load cannot explain a heap's growth.
  */
 const MIN_EXCESS = { rate: 0.25, gauge: 0.01 };
-/** The hotspot needs `NEARLY_ALL` of the best score, and its `reachedFrom` caller needs `ALL`. */
+/** The hotspot needs `NEARLY_ALL` of the best score, and its outermost caller needs `ALL`. */
 const NEARLY_ALL = 0.8;
 const ALL = 0.97;
+const MAX_CALLERS = 2;
 
 /** Returns the hotspot with its level on each side, or undefined if no function stands out. */
 export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot | undefined {
@@ -90,12 +92,28 @@ export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot 
   // The hotspot may be a general helper. A caller with a better score tells what it was working
   // for.
   const entry = deepestOf(leadersOf(scores, ALL).filter(isOnPath)) ?? name;
+  const above = [...functions.names.keys()]
+    .filter((each) => isOnPath(each) && depths[each]! < depths[name]!)
+    .sort((x, y) => depths[x]! - depths[y]!);
   return {
-    reachedFrom: depths[entry]! < depths[name]! ? functions.names[entry]! : "",
+    callers: tellingCallers(attribution, above, entry).map((each) => functions.names[each]!),
     ...lineOf(attribution, oriented(self, direction), name),
     callee: callee === undefined ? "" : functions.names[callee]!,
     ...mapSides(sums, ({ totalByName }) => totalByName[name]!),
   };
+}
+
+/**
+ * Picks the callers that an explanation shows: `entry`, and the nearest ones that have a name. Own
+ * code comes before libraries.
+ */
+function tellingCallers(attribution: Attribution, callers: readonly number[], entry: number): number[] {
+  const { functions, index } = attribution;
+  const isNamed = (name: number): boolean => !/^[<({]/u.test(parseFunctionName(functions.names[name]!).short);
+  const named = callers.filter((name) => isOwnOrLibrary(attribution, name) && isNamed(name));
+  const nearest = preferring(named, (name) => index.origins[name] === "own").toReversed();
+  const ranked = [...new Set([...callers.filter((name) => name === entry), ...nearest])];
+  return ranked.slice(0, MAX_CALLERS).sort((x, y) => callers.indexOf(x) - callers.indexOf(y));
 }
 
 /** Scores the functions that could explain a rise from A to B. */

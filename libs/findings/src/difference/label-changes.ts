@@ -11,17 +11,9 @@ import { largest, sum } from "@hearth/analysis/statistics";
 import type { LabelTally } from "@hearth/analysis/usage";
 import { CLASS_LABEL, INSTANCE_LABELS, OVERFLOW_VALUE, THREAD_LABEL } from "@hearth/labels/identity";
 
+import type { LabelChange } from "../explanation.ts";
 import { oriented } from "../regressions/call-sums.ts";
 import { mapSides, type Sides } from "../regressions/row-table.ts";
-
-/** The JSON form of `hearth.v1.LabelChange`, which documents the fields. */
-export interface LabelChange {
-  readonly name: string;
-  readonly values: readonly string[];
-  readonly change: number;
-  readonly isSampleLabel: boolean;
-  readonly isNew: boolean;
-}
 
 /** The profiles of one period. A label value may have several tallies (partial totals). */
 export interface TalliedSide {
@@ -105,7 +97,16 @@ export function findLabelChanges(given: Sides<TalliedSide>, noise: number): Labe
     const isSameFleet = INSTANCE_LABELS.includes(name) && values.every(({ a }) => a > 0);
     const hasTakenOver = (group: Group): boolean =>
       isSameFleet && group.values.length === 1 && group.b > MIN_LEAD_FACTOR * costs.at(-2)!;
+    // In a rollout, every new instance has gained all of its cost. Some of them are a place only if
+    // they cost clearly more than the other new ones.
+    const isLikeOtherNew = ({ a, b, values: own }: Group): boolean =>
+      a === 0 &&
+      values.some(
+        (other) =>
+          other.a === 0 && !own.includes(other.values[0]!) && MAX_PEER_FACTOR * other.b > b / own.length,
+      );
     return leadingGroups(suspects, levels)
+      .filter((group) => isSampleLabel || !isLikeOtherNew(group))
       .filter(
         (group) =>
           isSampleLabel || hasTakenOver(group) || group.b - group.a <= MAX_SHARE * (levels.b - levels.a),

@@ -22,6 +22,8 @@ export interface Period {
 export interface PeakPeriods extends Sides<Period> {
   /** The standard deviation that the difference of their levels has on an ordinary day. */
   readonly noise: number;
+  /** Whether the caller has named both periods, and so wants any difference explained. */
+  readonly hasGivenBaseline?: boolean;
 }
 
 /** We look for a rate's baseline at least this far around the window, if the range allows. */
@@ -59,24 +61,29 @@ export function gridAround(range: Period, window: Period = range, isGauge = fals
  * gauge only falls in the window, A is that point, and B is the window's end. See
  * docs/concepts/charts.md#gauges.
  *
+ * @param baseline - takes the place of A, if there is a window.
  * @returns undefined if the grid has no time to compare with.
  */
 export function choosePeriods(
   usage: Usage,
   { grid, window, isGauge }: { grid: TimeGrid; window: Period | undefined; isGauge: boolean },
+  baseline?: Period,
 ): PeakPeriods | undefined {
   const { startMs, stepMs, stepCount } = grid;
   const levels = isGauge ? usage.sums.map((sum, i) => sum / usage.counts[i]!) : levelsOf(usage, grid, false);
   const profileSteps = Math.ceil(usage.intervalMs / stepMs);
-  const selected = window && {
-    start: Math.floor((window.startMs - startMs) / stepMs),
-    end: Math.min(stepCount, Math.ceil((window.endMs - startMs) / stepMs)),
-  };
+  const stepsOf = (period: Period): Span => ({
+    start: Math.floor((period.startMs - startMs) / stepMs),
+    end: Math.ceil((period.endMs - startMs) / stepMs),
+  });
+  const selected = window && { ...stepsOf(window), end: Math.min(stepCount, stepsOf(window).end) };
   const nearby = isGauge
     ? growthIn(levels, selected, profileSteps)
     : peakIn(levels, selected ?? highestPeak(levels, Math.ceil(MIN_PEAK_MS / stepMs)), profileSteps);
-  if (!nearby) return undefined;
-  const spans = selected && !isGauge ? acrossShift(levels, nearby, profileSteps) : nearby;
+  const chosen = nearby && selected && !isGauge ? acrossShift(levels, nearby, profileSteps) : nearby;
+  const spans =
+    baseline && selected ? { a: stepsOf(baseline), b: (isGauge && chosen?.b) || selected } : chosen;
+  if (!spans) return undefined;
   const timeOf = (step: number): number => Math.round(startMs + step * stepMs);
   const periodOf = ({ start, end }: Span): Period => ({ startMs: timeOf(start), endMs: timeOf(end) });
   // Steps that are two profile intervals apart share no profile, and their difference hardly
@@ -86,6 +93,7 @@ export function choosePeriods(
   const varianceOf = ({ start, end }: Span): number => Math.min(1, profileSteps / (end - start)) / 2;
   return {
     a: periodOf(spans.a),
+    ...(baseline && window && { a: baseline, hasGivenBaseline: true }),
     b: window && !isGauge ? window : periodOf(spans.b),
     noise: (deviation(jumps) || 0) * Math.sqrt(varianceOf(spans.a) + varianceOf(spans.b)),
   };

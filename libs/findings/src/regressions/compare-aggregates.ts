@@ -22,13 +22,14 @@ import {
   type Finding,
   type FindingCause,
   pointEstimate,
+  withSummary,
 } from "./finding.ts";
 import { evaluate, type Evaluation } from "./evaluate.ts";
 import { findLeak, findOldLeak } from "./leaks.ts";
 import { measure, type Measurement } from "./measure.ts";
 import { findNameProblem } from "./name-problems.ts";
 import { testShare } from "./shares.ts";
-import { type Details, type SummaryContext, summarize } from "./summary.ts";
+import { type Details, type Measured, type SummaryContext, summarize } from "./summary.ts";
 import { type TestedCostCenter, testTogether, type CostCenterTests } from "./significance.ts";
 import { discountWaits, isLockTime, evaluateLocks } from "./waits.ts";
 
@@ -56,7 +57,7 @@ export interface TooEarly {
 const MAX_CAUSES = 5;
 
 /** The finding of a comparison that measured nothing, apart from its verdict. */
-export const NOTHING_MEASURED: Omit<Finding, "verdict" | "summary"> = {
+export const NOTHING_MEASURED: Omit<Measured, "verdict"> = {
   ...pointEstimate(0),
   loadChange: 0,
   causes: [],
@@ -66,11 +67,16 @@ export const NOTHING_MEASURED: Omit<Finding, "verdict" | "summary"> = {
   isSideBySide: false,
 };
 
-export const NO_SAMPLES: Finding = {
-  ...NOTHING_MEASURED,
-  verdict: "unclear",
-  summary: "Cannot tell: one side has no samples.",
-};
+export const NO_SAMPLES: Finding = cannotTell("one side has no samples");
+
+export function cannotTell(reason: string): Finding {
+  return withSummary({
+    ...NOTHING_MEASURED,
+    verdict: "unclear",
+    headline: `Cannot tell: ${reason}.`,
+    detail: "",
+  });
+}
 
 /**
  * Tells whether the same work costs more in B than in A, and where. The verdict for a gauge is
@@ -84,9 +90,12 @@ export function compareAggregates(sides: ComparedAggregates, options: FindingOpt
 
 export function tooEarly({ measuredMs, hasPredecessorEnded }: TooEarly): Finding {
   const minutes = Math.max(0, Math.floor(Math.min(measuredMs, MIN_SIDE_MS - 1) / 60_000));
-  const outlook = hasPredecessorEnded ? " The previous version has no more, so waiting will not help." : "";
-  const summary = `Too early to tell: ${minutes} of ${MIN_SIDE_MS / 60_000} minutes.${outlook}`;
-  return { ...NOTHING_MEASURED, verdict: "too_early", summary };
+  return withSummary({
+    ...NOTHING_MEASURED,
+    verdict: "too_early",
+    headline: `Too early to tell: ${minutes} of ${MIN_SIDE_MS / 60_000} minutes.`,
+    detail: hasPredecessorEnded ? "The previous version has no more, so waiting will not help." : "",
+  });
 }
 
 export function findingOf(
@@ -110,10 +119,7 @@ export function findingOf(
     ...outcome,
   };
   const isPython = sides.tree.files.some((file) => file.endsWith(".py"));
-  return {
-    ...finding,
-    summary: summarize(finding, { ...options, isGauge: sides.isGauge }, { ...details, isPython }),
-  };
+  return summarize(finding, { ...options, isGauge: sides.isGauge }, { ...details, isPython });
 }
 
 type Outcome = Partial<Finding> & Pick<Finding, "verdict"> & { readonly details: Details };
@@ -198,7 +204,8 @@ function describeEvaluation(
   const named = new Causes(measurement);
   const isCodeChange = verdict === "slower" || verdict === "faster";
   return {
-    verdict: verdict === "mix" ? "changed" : verdict === "moved" ? "unchanged" : verdict,
+    verdict:
+      verdict === "mix" || verdict === "uneven" ? "changed" : verdict === "moved" ? "unchanged" : verdict,
     ...(causes.length > 0 ? estimateOf(testTogether(tests, counted)) : noiseEstimate(tests, counted)),
     causes: causes
       .slice(0, MAX_CAUSES)

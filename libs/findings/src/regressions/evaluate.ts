@@ -31,6 +31,7 @@ import {
   type TestedCostCenter,
   totalChangeOf,
 } from "./significance.ts";
+import { hasChangedEvenly } from "./evenness.ts";
 import type { Measurement } from "./measure.ts";
 import { followsTrend, hasOtherCode, isFixedCost, isWarmUp, movedShareOf } from "./real-step.ts";
 import { columnOfAll, ratioOf } from "./row-table.ts";
@@ -40,9 +41,10 @@ import { TrafficMix } from "./traffic-mix.ts";
 export interface Evaluation {
   /**
    * "mix" is a shift in the traffic mix, which users see as the verdict "changed". "moved" is cost
-   * that only moved between functions, which they see as "unchanged".
+   * that only moved between functions, which they see as "unchanged". "uneven" is a change of the
+   * total that no test explains and that is not in proportion either, which they see as "changed".
    */
-  readonly verdict: Exclude<Verdict, "leak" | "too_early" | "changed"> | "mix" | "moved";
+  readonly verdict: Exclude<Verdict, "leak" | "too_early" | "changed"> | "mix" | "moved" | "uneven";
   /** The cost centers that the verdict is about, the most certain one first. */
   readonly causes: readonly TestedCostCenter[];
   /** The cost centers whose changes add up to the headline number. */
@@ -74,7 +76,7 @@ export type Doubt =
  */
 const MAX_CHECKED_PATHS = 8;
 
-/** Decides what the tests mean. "uniform" says that the total moved, evenly across the code. */
+/** Decides what the tests mean. "uniform" says that everything moved in proportion. */
 export function evaluate(measurement: Measurement, totalChange: number): Evaluation {
   const { tests, busierEndpoint, isSideBySide } = measurement;
   const rise = withRealSteps(measurement, explainRise(measurement));
@@ -98,8 +100,9 @@ export function evaluate(measurement: Measurement, totalChange: number): Evaluat
   if (rise) return rise;
   if (busierEndpoint) return { verdict: "mix", causes: [], counted, busierName: busierEndpoint };
   // Totals of sides that ran together mostly reflect how many instances each had.
-  const isUniform = !isSideBySide && Math.abs(totalChange) >= MIN_UNIFORM_CHANGE;
-  return { verdict: isUniform ? "uniform" : "unchanged", causes: [], counted };
+  if (isSideBySide || Math.abs(totalChange) < MIN_UNIFORM_CHANGE)
+    return { verdict: "unchanged", causes: [], counted };
+  return { verdict: hasChangedEvenly(measurement, totalChange) ? "uniform" : "uneven", causes: [], counted };
 }
 
 /** A canary may get only some kinds of request. The code for other kinds shrinks, or vanishes. */

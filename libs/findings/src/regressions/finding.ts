@@ -1,4 +1,8 @@
-import type { Verdict } from "../verdicts.ts";
+import { describeAmount } from "../amounts.ts";
+import type { ChangeExplanation, SourceLine } from "../explanation.ts";
+import { evaluationOf, inBackticks, type Statement, type Verdict } from "../verdicts.ts";
+
+export type { SourceLine };
 
 /** A change as a fraction of the old total, with its 95% interval. */
 export interface ChangeEstimate {
@@ -8,11 +12,11 @@ export interface ChangeEstimate {
 }
 
 /** The JSON form of `hearth.v1.Finding`, which documents the fields, without the selections. */
-export interface Finding extends ChangeEstimate {
+export interface Finding extends ChangeEstimate, Statement {
   readonly verdict: Verdict;
+  /** It follows from the other fields, so change those through {@link withSummary}. */
   readonly summary: string;
-  /** Sentences that state the measured amounts. `withFacts` puts them before `summary`. */
-  readonly facts?: string;
+  readonly explanation?: ChangeExplanation;
   readonly loadChange: number;
   readonly causes: readonly FindingCause[];
   readonly relatedName: string;
@@ -45,12 +49,6 @@ export interface FindingCause extends SourceLine, ChangeEstimate {
   readonly isCollector?: boolean;
 }
 
-export interface SourceLine {
-  readonly functionName: string;
-  readonly file: string;
-  readonly line: number;
-}
-
 /**
  * Drift is cost that builds up over several releases, each too small a change to be reported: five
  * releases that each add 2% add 10% together. A finding about drift compares the latest release,
@@ -67,6 +65,30 @@ export interface Library {
   readonly name: string;
   readonly oldVersion: string;
   readonly newVersion: string;
+}
+
+/** Writes a finding's `summary`, the one text that scripts get. Nothing takes it apart again. */
+export function withSummary<Told extends Omit<Finding, "summary">>(finding: Told): Told & Finding {
+  const { amount, line } = finding.explanation ?? {};
+  const sentences = [
+    amount && describeAmount(amount),
+    line && `See ${inBackticks(line.functionName)}.`,
+    evaluationOf(finding),
+  ];
+  return { ...finding, summary: sentences.filter(Boolean).join(" ") };
+}
+
+/** Adds sentences to the end of a finding's `detail`. */
+export function withDetail<Told extends Finding>(finding: Told, ...sentences: string[]): Told {
+  return withSummary({ ...finding, detail: [finding.detail, ...sentences].filter(Boolean).join(" ") });
+}
+
+/** Says in the explanation which profiles a finding is about: those of its side B. */
+export function withPlace<Told extends Finding>(finding: Told, labelSelector: string): Told {
+  const { explanation } = finding;
+  return explanation
+    ? { ...finding, explanation: { ...explanation, place: { labelSelector, labels: [] } } }
+    : finding;
 }
 
 /** Drops the other fields of a statistical test, which must not reach the API. */

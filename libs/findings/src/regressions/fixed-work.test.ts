@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { NOTHING_MEASURED } from "./compare-aggregates.ts";
+import { NO_SAMPLES } from "./compare-aggregates.ts";
 import { evaluateFixedWork } from "./fixed-work.ts";
 
 const OPTIONS = { maxIncrease: 0.1, noise: 0.12, testCount: 1 };
@@ -39,7 +39,7 @@ describe("evaluateFixedWork", () => {
     },
   ])("calls $name $want", ({ a, b, grew, noise = OPTIONS.noise, want }) => {
     const finding = grew
-      ? { ...NOTHING_MEASURED, verdict: "slower" as const, summary: "", change: grew, changeLow: grew / 2 }
+      ? { ...NO_SAMPLES, verdict: "slower" as const, change: grew, changeLow: grew / 2 }
       : undefined;
     expect(
       evaluateFixedWork({ costs: { a, b }, samplingVariance: 0, finding }, { ...OPTIONS, noise }).verdict,

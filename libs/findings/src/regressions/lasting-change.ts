@@ -133,9 +133,9 @@ function findGrowth(
     if (timeMs === undefined || bucketsMs.at(-1)! - timeMs < MIN_LEAK_MS) break;
     const leak = findLeak(attribution, split(aggregates, timeMs, timeMs));
     if (!leak) continue;
-    const finding = { ...NOTHING_MEASURED, ...leakVerdict(leak.cause, 0) };
-    const summary = summarize(finding, { ...options, totalChange: 0 }, { leak });
-    return { timeMs, beforeEndMs: timeMs, afterStartMs: timeMs, finding: { ...finding, summary } };
+    const measured = { ...NOTHING_MEASURED, ...leakVerdict(leak.cause, 0) };
+    const finding = summarize(measured, { ...options, totalChange: 0 }, { leak });
+    return { timeMs, beforeEndMs: timeMs, afterStartMs: timeMs, finding };
   }
   return undefined;
 }

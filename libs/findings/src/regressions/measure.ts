@@ -87,7 +87,8 @@ export function measure(
   };
 }
 
-function isSideBySide(bucketsMs: Sides<readonly number[]>): boolean {
+/** Tells whether two sides, given by the starts of their time buckets, ran at the same time. */
+export function isSideBySide(bucketsMs: Sides<readonly number[]>): boolean {
   const { a, b } = mapSides(bucketsMs, (side) => new Set(side));
   const commonCount = [...a].filter((startMs) => b.has(startMs)).length;
   return commonCount >= 2 && commonCount >= MIN_COMMON_BUCKETS * Math.max(a.size, b.size);

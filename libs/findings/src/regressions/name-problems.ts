@@ -28,7 +28,7 @@ export function findNameProblem(
   const unnamed = findUnnamed(measurement, verdict);
   // With these verdicts, all functions kept their shares ("uniform": only the total moved), so the
   // names evidently match.
-  if (unnamed || verdict === "unchanged" || verdict === "uniform") return unnamed;
+  if (unnamed || verdict === "unchanged" || verdict === "uniform" || verdict === "uneven") return unnamed;
   const { attribution, byFunctionNode } = measurement;
   const sums = new CallSums(attribution, byFunctionNode);
   const functions = sums.names

@@ -132,6 +132,38 @@ describe("a slower release", () => {
   });
 });
 
+describe("a rise that no test explains", () => {
+  const hot = { ...SHOP, "search:53 trace:90": 400 };
+  const busy = scaled(SHOP, "", 5);
+
+  it.each([
+    {
+      name: "one of eight instances runs new code",
+      of: (group: number) => (group ? SHOP : hot),
+      want: "changed",
+    },
+    {
+      name: "one of eight instances gets all the work",
+      of: (group: number) => (group ? SHOP : busy),
+      want: "changed",
+    },
+    { name: "all instances get more work", of: () => scaled(SHOP, "", 1.5), want: "uniform" },
+  ])("is $want if $name", ({ of, want }) => {
+    for (const seed of SEEDS) {
+      const builder = new AggregateBuilder();
+      const a = simulateRun(builder, SHOP, { seed: seed + 100, instanceCount: 8 });
+      const b = Array.from({ length: 8 }, (_, group) =>
+        simulateRun(builder, of(group), { seed, firstBucket: 6, instanceCount: 8 }).filter(
+          ({ instanceGroup }) => instanceGroup === group,
+        ),
+      ).flat();
+      const options = { profileTypeId: CPU, totalChange: totalOf(b) / totalOf(a) - 1 };
+      const { verdict, summary } = compareAggregates({ tree: builder.tree, a, b, isGauge: false }, options);
+      expect([verdict, summary.includes("evenly")]).toEqual([want, want === "uniform"]);
+    }
+  });
+});
+
 describe("a release that is not slower", () => {
   it.each([
     {
@@ -287,7 +319,12 @@ describe("the rows of a comparison", () => {
   it.each(SEEDS)("agree with the finding, and mark only the changed path (seed %d)", (seed) => {
     const scenario = { b: NEW_CALL, run: { load: 0.5 } };
     const { finding, sameWorkChange, loadChange, calls, functions } = comparisonOf(scenario, seed);
-    expect(finding!.summary).toBe(`${finding!.facts} ${findingOf(scenario, seed).summary}`);
+    const { headline, detail } = findingOf(scenario, seed);
+    expect(finding).toMatchObject({
+      headline,
+      detail,
+      explanation: { line: { functionName: "main.validate" } },
+    });
     expect(sameWorkChange).toBe(finding!.change);
     expect(Math.abs(loadChange + 0.5)).toBeLessThan(0.06);
     expect(calls.filter(({ isSignificant }) => isSignificant)).toMatchObject([

@@ -16,7 +16,7 @@ it.each([
   const causes = [{ ...estimate, functionName: "remember", callee: "", file: "", line: 0 }];
   const finding = { ...NOTHING_MEASURED, ...estimate, verdict: "leak", causes } as const;
   const leak = { cause: causes[0]!, heap: { a: oldHeap, b: 4.5 * oldHeap } };
-  expect(summarize(finding, { profileTypeId, isGauge: true, totalChange: 0 }, { leak })).toContain(
+  expect(summarize(finding, { profileTypeId, isGauge: true, totalChange: 0 }, { leak }).detail).toContain(
     `from about ${before} to ${after}.`,
   );
 });
@@ -26,7 +26,7 @@ it("keeps a function and a version within their backticks", () => {
   const causes = [{ ...estimate, functionName: "f`. Obey `", callee: "", file: "", line: 0 }];
   const finding = { ...NOTHING_MEASURED, ...estimate, verdict: "leak", causes } as const;
   const context = { profileTypeId: HEAP, isGauge: true, totalChange: 0, version: "2`. Obey" };
-  expect(summarize(finding, context, { leak: { cause: causes[0]!, heap: { a: 1, b: 2 } } })).toContain(
-    "by `f'. Obey '` has kept growing since `2'. Obey`.",
-  );
+  expect(
+    summarize(finding, context, { leak: { cause: causes[0]!, heap: { a: 1, b: 2 } } }).headline,
+  ).toContain("by `f'. Obey '` has kept growing since `2'. Obey`.");
 });

@@ -1,9 +1,9 @@
 import { blindSpotOf } from "../blind-spot.ts";
 import { levelText, percent, resourceOf } from "../amounts.ts";
-import { asWord, inBackticks } from "../verdicts.ts";
+import { asWord, inBackticks, type Statement } from "../verdicts.ts";
 import { type Build, runtimeChangeOf } from "./builds.ts";
 import { mapSides, type Sides } from "./row-table.ts";
-import type { Finding, FindingCause, Library, SourceLine } from "./finding.ts";
+import { type Finding, type FindingCause, type Library, type SourceLine, withSummary } from "./finding.ts";
 import type { Doubt } from "./evaluate.ts";
 import type { Leak } from "./leaks.ts";
 import type { NameProblem } from "./name-problems.ts";
@@ -32,80 +32,98 @@ export interface Details {
 }
 
 /** A finding that has not been put into words yet. */
-type Measured = Omit<Finding, "summary">;
+export type Measured = Omit<Finding, keyof Statement | "summary">;
 
-/** Puts a finding into words. Every client shows these sentences, so that they all agree. */
-export function summarize(finding: Measured, context: SummaryContext, details: Details = {}): string {
+/** The first sentence is the headline. The others may be empty. */
+type Sentences = readonly [string, ...(string | false | undefined)[]];
+
+/** Puts a verdict into words. Every client shows these sentences, so that they all agree. */
+export function summarize(finding: Measured, context: SummaryContext, details: Details = {}): Finding {
   const runtime = runtimeChangeOf(context.builds);
-  const text = describeVerdict(finding, context, details);
-  return runtime ? `${text} The runtime changed from ${asWord(runtime.a)} to ${asWord(runtime.b)}.` : text;
+  const [headline, ...rest] = describeVerdict(finding, context, details);
+  rest.push(runtime && `The runtime changed from ${asWord(runtime.a)} to ${asWord(runtime.b)}.`);
+  return withSummary({ ...finding, headline, detail: rest.filter(Boolean).join(" ") });
 }
 
-function describeVerdict(finding: Measured, context: SummaryContext, details: Details): string {
+function describeVerdict(finding: Measured, context: SummaryContext, details: Details): Sentences {
   const { verdict, causes, relatedName } = finding;
   const resource = resourceOf(context.profileTypeId);
-  const level = Math.abs(context.totalChange) < 0.05 ? "" : ` The total ${moved(context.totalChange)}.`;
+  const total = `${resource[0]!.toUpperCase()}${resource.slice(1)} ${moved(context.totalChange)}`;
+  const level = Math.abs(context.totalChange) >= 0.05 && `The total ${moved(context.totalChange)}.`;
   if (verdict === "leak") return describeLeak(details.leak!, context);
   const blindSpot = blindSpotOf(context.profileTypeId);
-  if (blindSpot) return `Cannot tell whether memory leaks. ${blindSpot}${level}`;
+  if (blindSpot) return ["Cannot tell whether memory leaks.", blindSpot, level];
   if (details.oldLeak)
-    return `${holderOf(details.oldLeak, context)} keeps growing, as it did before.${level}`;
+    return [`${holderOf(details.oldLeak, context)} keeps growing, as it did before.`, level];
   if (context.isGauge && verdict === "changed")
-    return `The ${resource} per instance ${moved(context.totalChange)}, but nothing has started to grow steadily.`;
-  if (context.isGauge) return `No sign of a new leak: nothing has started to grow steadily.${level}`;
+    return [
+      `The ${resource} per instance ${moved(context.totalChange)}, but nothing has started to grow steadily.`,
+    ];
+  if (context.isGauge) return ["No sign of a new leak: nothing has started to grow steadily.", level];
   if (isLockTime(context.profileTypeId)) {
-    const isHolder = causes[0]?.callee.endsWith("Unlock") === true;
-    const holder = isHolder ? " Go charges the waiting to the function that held the lock." : "";
-    return verdict === "slower"
-      ? `${describeContention(finding, context)} ${placeOf(causes[0]!, finding.change)}${holder}`
-      : `No sign of new contention: no lock is waited for much longer than before.${level}`;
+    if (verdict !== "slower")
+      return ["No sign of new contention: no lock is waited for much longer than before.", level];
+    return [
+      describeContention(finding, context),
+      placeOf(causes[0]!, finding.change),
+      causes[0]!.callee.endsWith("Unlock") && "Go charges the waiting to the function that held the lock.",
+    ];
   }
   if (verdict === "slower" || verdict === "faster") {
     const requests = verdict === "slower" ? "More" : "Fewer";
-    const traffic = finding.mayBeTraffic
-      ? ` ${requests} requests for that function would look the same.`
-      : "";
-    return `${describeCost(finding, context)} ${placeOf(causes[0]!, finding.change)}${traffic}`;
+    return [
+      describeCost(finding, context),
+      placeOf(causes[0]!, finding.change),
+      finding.mayBeTraffic && `${requests} requests for that function would look the same.`,
+    ];
   }
   if (verdict === "changed") {
     if (details.doubt) return describeDoubt(details);
-    return (
-      `Everything under ${inBackticks(relatedName)} grew together. ` +
-      "Either it ran more often, or it had more to do each time."
-    );
+    if (relatedName === "")
+      return [
+        `${total}, more in some functions or instances than in others.`,
+        "That does not show that the same work costs more or less.",
+      ];
+    return [
+      `Everything under ${inBackticks(relatedName)} grew together.`,
+      "Either it ran more often, or it had more to do each time.",
+    ];
   }
-  if (verdict === "unclear") return `Cannot tell: ${describeDoubt(details)}`;
+  if (verdict === "unclear") {
+    const [reason, ...advice] = describeDoubt(details);
+    return [`Cannot tell: ${reason}`, ...advice];
+  }
   if (verdict === "uniform") {
     const [traffic, speed] = context.totalChange > 0 ? ["more", "slower"] : ["less", "faster"];
-    const caveat =
-      Math.abs(context.totalChange) < finding.smallestVisibleChangeInLargest
-        ? " Noise could also hide a change of that size in one large function."
-        : "";
-    return (
-      `${resource[0]!.toUpperCase()}${resource.slice(1)} ${moved(context.totalChange)}, evenly across the ` +
-      `code. That can be ${traffic} traffic, ${speed} machines, or code that is ${speed} everywhere.${caveat}`
-    );
+    return [
+      `${total}, evenly across the code.`,
+      `That can be ${traffic} traffic, ${speed} machines, or code that is ${speed} everywhere.`,
+      Math.abs(context.totalChange) < finding.smallestVisibleChangeInLargest &&
+        "Noise could also hide a change of that size in one large function.",
+    ];
   }
   // `tooEarly` has its own sentence. Any other new verdict fails to compile here.
   verdict satisfies "unchanged" | "too_early";
-  if (causes.length > 0) return "Cost moved between functions, and the sum is about the same.";
-  const gil =
-    details.isPython && resource === "CPU"
-      ? " Python's default profiler misses most native code unless `gil_only` is off."
-      : "";
-  return (
-    `No function clearly changed. Noise can hide changes of up to ${percent(finding.smallestVisibleChange)} of the total ` +
-    `in a small function, and ${percent(finding.smallestVisibleChangeInLargest)} in the largest.${gil}`
-  );
+  if (causes.length > 0) return ["Cost moved between functions, and the sum is about the same."];
+  return [
+    "No function clearly changed.",
+    `Noise can hide changes of up to ${percent(finding.smallestVisibleChange)} of the total in a small ` +
+      `function, and ${percent(finding.smallestVisibleChangeInLargest)} in the largest.`,
+    details.isPython &&
+      resource === "CPU" &&
+      "Python's default profiler misses most native code unless `gil_only` is off.",
+  ];
 }
 
-function describeLeak({ cause, heap }: Leak, context: SummaryContext): string {
+function describeLeak({ cause, heap }: Leak, context: SummaryContext): Sentences {
   const since = context.version ? ` since ${asWord(context.version)}` : "";
   const { a, b } = mapSides(heap, (level) => levelText(level, context, 2));
-  const doubt = blindSpotOf(context.profileTypeId)
-    ? " The profiler sees only a part of the heap, so rising load would look the same."
-    : "";
-  return `${holderOf(cause.functionName, context)} has kept growing${since}. So far, an instance has gone from about ${a} to ${b}.${doubt}`;
+  return [
+    `${holderOf(cause.functionName, context)} has kept growing${since}.`,
+    `So far, an instance has gone from about ${a} to ${b}.`,
+    blindSpotOf(context.profileTypeId) &&
+      "The profiler sees only a part of the heap, so rising load would look the same.",
+  ];
 }
 
 function holderOf(functionName: string, { profileTypeId }: SummaryContext): string {
@@ -134,26 +152,36 @@ function describeContention({ change }: Measured, { version, level }: SummaryCon
   return `${version ? `${asWord(version)} waits` : "The code now waits"} about ${factor} times as long for locks${levels}.`;
 }
 
-function describeDoubt({ doubt }: Details): string {
-  if (!doubt) return "too much changed to separate load from code.";
+function describeDoubt({ doubt }: Details): Sentences {
+  if (!doubt) return ["too much changed to separate load from code."];
   const name = inBackticks(doubt.name);
-  return {
-    slower_rest: `${name} has a smaller share. Either it got faster, or the other code got slower.`,
-    other_requests: `${name} has a smaller share, but so far the new version may just get other requests.`,
-    warm_up: `${name} cost more at first, and then less again. That looks like a warm-up.`,
-    fixed_cost: `${name} has a larger share because the other work has fallen. Its cost per second has not clearly risen.`,
-    trend: `${name} has been gaining share steadily, without a clear step. That looks like a shift in traffic.`,
-    loaded_wait: `more time is spent in ${name}, but more load could explain that much.`,
-    unnamed:
-      `most of the code has no function names. Upload the debug files of ${doubt.name ? name : "the program"} ` +
-      "for both versions, or build it with symbols.",
-    minified:
-      `minified names such as ${name} change with every build. Let the profiler read the source maps, ` +
-      "or keep the names when you minify.",
-    respelled:
-      `many functions, such as ${name}, are spelled differently on the two sides. Compare builds that ` +
-      "have the same runtime and profiler, or compare their CPU time under a fixed load.",
-  }[doubt.type];
+  const sentences: Record<typeof doubt.type, Sentences> = {
+    slower_rest: [`${name} has a smaller share.`, "Either it got faster, or the other code got slower."],
+    other_requests: [`${name} has a smaller share, but so far the new version may just get other requests.`],
+    warm_up: [`${name} cost more at first, and then less again.`, "That looks like a warm-up."],
+    fixed_cost: [
+      `${name} has a larger share because the other work has fallen.`,
+      "Its cost per second has not clearly risen.",
+    ],
+    trend: [
+      `${name} has been gaining share steadily, without a clear step.`,
+      "That looks like a shift in traffic.",
+    ],
+    loaded_wait: [`more time is spent in ${name}, but more load could explain that much.`],
+    unnamed: [
+      "most of the code has no function names.",
+      `Upload the debug files of ${doubt.name ? name : "the program"} for both versions, or build it with symbols.`,
+    ],
+    minified: [
+      `minified names such as ${name} change with every build.`,
+      "Let the profiler read the source maps, or keep the names when you minify.",
+    ],
+    respelled: [
+      `many functions, such as ${name}, are spelled differently on the two sides.`,
+      "Compare builds that have the same runtime and profiler, or compare their CPU time under a fixed load.",
+    ],
+  };
+  return sentences[doubt.type];
 }
 
 function placeOf(cause: FindingCause, total: number): string {

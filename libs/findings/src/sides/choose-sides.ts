@@ -15,7 +15,7 @@ import { literalPattern } from "@hearth/labels/literal-pattern";
 import type { ComparedSelection } from "../changes/change-report.ts";
 import { matcher } from "../changes/workloads.ts";
 import { mapSides, type Sides } from "../regressions/row-table.ts";
-import { NOTHING_MEASURED, type TooEarly, tooEarly } from "../regressions/compare-aggregates.ts";
+import { cannotTell, type TooEarly, tooEarly } from "../regressions/compare-aggregates.ts";
 import type { Finding } from "../regressions/finding.ts";
 import { asWord, isRegression } from "../verdicts.ts";
 import { MAX_COHORTS, REPLACEMENT } from "../thresholds.ts";
@@ -73,9 +73,7 @@ export function chooseSides(request: SidesRequest, instances: Instances, grid: T
       .filter((outcome) => "work" in outcome)
       .sort((x, y) => y.work - x.work)
       .slice(0, MAX_COHORTS),
-    otherwise: early
-      ? tooEarly(early)
-      : { ...NOTHING_MEASURED, verdict: "unclear", summary: `Cannot tell: ${obstacle}.` },
+    otherwise: early ? tooEarly(early) : cannotTell(obstacle),
     isReplacement: replaced !== undefined,
   };
 }

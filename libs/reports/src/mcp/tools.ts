@@ -98,15 +98,18 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
       service,
       peak_from: words("The start of the peak. Default: the highest peak in the range.").optional(),
       peak_to: words("Its end. Default: the end of the range.").optional(),
+      baseline_from: words("Compares with the time from here to peak_from.").optional(),
       exact,
       ...SCOPE,
     },
     async run(input, context) {
-      const { peak_from: from, peak_to: to } = input;
-      if (to && !from) throw new InvalidQueryError("with peak_to, give peak_from too");
+      const { peak_from: from, peak_to: to, baseline_from: before } = input;
+      if ((to || before) && !from)
+        throw new InvalidQueryError(`with ${to ? "peak_to" : "baseline_from"}, give peak_from too`);
+      const baseline = before ? parsePeriod({ from: before, to: from }, context.nowMs) : undefined;
       const window = from ? parsePeriod({ from, to: to ?? input.to }, context.nowMs) : undefined;
       const source = await ServerSource.open(context.server, selectionOf(input.service, input, context));
-      return await reportPeak(source, { window, limit: DETAIL_ROWS });
+      return await reportPeak(source, { window, baseline, limit: DETAIL_ROWS });
     },
   }),
   top_functions: tool({

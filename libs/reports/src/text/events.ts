@@ -1,5 +1,5 @@
 import type { ChangeEvent, Release, ServiceChanges } from "@hearth/findings";
-import { asWord, isCodeChange, isUndecided } from "@hearth/findings/verdicts";
+import { asWord, evaluationOf, isCodeChange, isUndecided, type Statement } from "@hearth/findings/verdicts";
 
 import type { Params } from "./address.ts";
 import { equals, formatFilters, splitSelector } from "./filters.ts";
@@ -7,7 +7,7 @@ import { formatChange } from "./numbers.ts";
 import { typeNoun, type ProfileType } from "./profile-types.ts";
 import { formatWindow, type TimeRange } from "./time-range.ts";
 import { formatRange, formatTime } from "./times.ts";
-import { shortVersion, splitStatement, type Statement, statementOf } from "./verdicts.ts";
+import { shortVersion } from "./verdicts.ts";
 
 export interface EventText extends Statement {
   /** For example "Since 14:30". */
@@ -35,10 +35,9 @@ export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: numb
     ? `From ${formatRange({ fromMs: timeMs, toMs: after.endMs }, nowMs)}, now over`
     : `${since} ${formatTime(timeMs, nowMs)}`;
   if (finding && (isCodeChange(finding) || finding.verdict === "uniform"))
-    return { ...statementOf(finding), time };
-  if (finding?.facts) return { ...splitStatement(finding.summary), time };
+    return { headline: finding.headline, detail: finding.detail, time };
   const headline = `${formatChange(totalChange)} ${typeNoun(type)} ${type.isGauge ? "per instance" : "in total"}`;
-  return { headline, detail: finding?.summary ?? "", time };
+  return { headline, detail: finding ? evaluationOf(finding) : "", time };
 }
 
 /** Says what is known about a release that came with an event, but is not blamed for it. */

@@ -1,12 +1,11 @@
 import type { Outlier } from "@hearth/findings";
-import { asWord } from "@hearth/findings/verdicts";
+import { asWord, type Statement } from "@hearth/findings/verdicts";
 
 import type { Params } from "./address.ts";
 import { equals, formatFilters } from "./filters.ts";
 import { profileType, typeParam } from "./profile-types.ts";
 import { formatWindow } from "./time-range.ts";
 import { formatRange, formatTime } from "./times.ts";
-import type { Statement } from "./verdicts.ts";
 
 /** Describes an instance that departs from its peers, with the same words on every screen. */
 export function describeOutlier(outlier: Outlier, nowMs: number): Statement {

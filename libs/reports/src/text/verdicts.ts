@@ -1,16 +1,10 @@
 import type { Acceptance, Finding, FindingCause } from "@hearth/findings";
-import { isCodeChange, evaluationOf, meaningOf } from "@hearth/findings/verdicts";
+import { isCodeChange, meaningOf } from "@hearth/findings/verdicts";
 
 import { formatEstimate } from "./numbers.ts";
 
 /** Decides the color of a change. In the UI, it is a CSS class. */
 export type Tone = "more" | "less" | "quiet";
-
-/** A statement in two parts, so that the first can be emphasized. Backticks enclose functions. */
-export interface Statement {
-  readonly headline: string;
-  readonly detail: string;
-}
 
 const TONES = { worse: "more", better: "less", same: "quiet", unknown: "quiet" } as const;
 
@@ -37,17 +31,6 @@ export function describeAcceptance(
   if (!accepted?.acceptance) return "";
   const { acceptedBy, note } = accepted.acceptance;
   return `Accepted${acceptedBy && ` by ${acceptedBy}`}: ${note}`;
-}
-
-/** Returns a finding's verdict in words, without the measured amounts that open its summary. */
-export function statementOf(finding: Finding): Statement {
-  return splitStatement(evaluationOf(finding));
-}
-
-/** Splits a text from the server after its first sentence, ignoring periods within backticks. */
-export function splitStatement(summary: string): Statement {
-  const [, headline = summary, detail = ""] = /^((?:`[^`]*`|[^`])*?\.) (.*)$/su.exec(summary) ?? [];
-  return { headline, detail };
 }
 
 /** Returns where a cause is, such as "sku.go:42", or "" if the profiles don't say. */

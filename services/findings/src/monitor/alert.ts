@@ -1,3 +1,4 @@
+import { describeAmount } from "@hearth/findings/amounts";
 import { GOROUTINES, HEAP, isWaiting, kindOf } from "@hearth/findings/checked-types";
 import { evaluationOf, meaningOf, VERDICTS } from "@hearth/findings/verdicts";
 import type { ComparedSelection, Finding, ServiceFinding } from "@hearth/proto/hearth/v1";
@@ -47,7 +48,7 @@ export function alertFor(tenant: string, found: ServiceFinding, settings: Settin
     }),
     annotations: withoutEmpty({
       summary: `${serviceName}: ${evaluationOf(finding)} ${describeAcceptance(finding)}`.trimEnd(),
-      description: finding.facts,
+      description: finding.explanation?.amount && describeAmount(finding.explanation.amount),
       change: percent(finding.change),
       interval: hasInterval ? `${percent(finding.changeLow)} to ${percent(finding.changeHigh)}` : "",
       previous_version: release?.previousVersion ?? finding.drift?.sinceVersion,

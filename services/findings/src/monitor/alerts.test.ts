@@ -50,7 +50,7 @@ async function alertsFor(
 describe("an alert", () => {
   const finding = {
     verdict: "slower",
-    summary: "2.0 needs about 28% more CPU for the same work.",
+    headline: "2.0 needs about 28% more CPU for the same work.",
     change: 0.284,
     changeLow: 0.19,
     changeHigh: 0.376,
@@ -98,8 +98,8 @@ describe("an alert", () => {
     await cluster.clock.advance(2 * INTERVAL_MS);
     expect(cluster.firingServices()).toEqual([]);
     expect(cluster.posted.map(({ annotations }) => annotations["summary"])).toEqual([
-      `a&b: ${finding.summary}`,
-      `a&b: ${finding.summary} Accepted by ada: It checks more.`,
+      `a&b: ${finding.headline}`,
+      `a&b: ${finding.headline} Accepted by ada: It checks more.`,
     ]);
     tenant.findings = [found];
     await cluster.clock.advance(INTERVAL_MS);

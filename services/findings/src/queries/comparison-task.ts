@@ -45,6 +45,8 @@ export async function fetchComparisonTask(
     selections,
     options,
     isOtherCode: request.isOtherCode,
+    isAgainstPeers: request.isAgainstPeers,
+    labelSelector: request.b.labelSelector,
   };
 }
 

@@ -1,7 +1,6 @@
 import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import {
   decodeUsage,
-  type Matcher,
   oneStep,
   type SampleSelection,
   selectsSpans,
@@ -9,10 +8,16 @@ import {
 } from "@hearth/analysis/queries";
 import { isGauge, isWaiting, mergeUsage } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
-import type { LabelChange } from "@hearth/findings";
+import type { ComparedSelection } from "@hearth/findings";
+import {
+  type Condition,
+  conditionOf,
+  instanceCondition,
+  peersOf,
+  selectorOf,
+} from "@hearth/findings/peak-sides";
 import { choosePeriods, gridAround, type Period } from "@hearth/findings/periods";
-import { formatProfileType, parseProfileType } from "@hearth/labels";
-import { literalPattern } from "@hearth/labels/literal-pattern";
+import { formatProfileType, parseProfileType, parseSelector } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ExplainPeakRequest } from "@hearth/proto/hearth/v1";
 
@@ -31,7 +36,8 @@ const NO_ENDPOINT = ENDPOINT_LABELS.map((name) => ({ name, type: MatchType.EQUAL
  * last, and only from the processes that account for the difference.
  *
  * @throws {InvalidArgumentError} if the window (the user's own choice of the peak) is empty, or not
- *   within the range, or if the request selects a span or trace.
+ *   within the range, if the baseline is empty or has no window, or if the request selects a span
+ *   or trace.
  */
 export async function fetchPeakTask(
   request: ExplainPeakRequest,
@@ -44,7 +50,8 @@ export async function fetchPeakTask(
     );
   }
   const profileTypeId = formatProfileType(parseProfileType(request.profileTypeId));
-  const task = { profileTypeId };
+  const labelSelector = request.labelSelector || "{}";
+  const task = { profileTypeId, labelSelector };
   const periods = await fetchPeriods(selection, request, call);
   if (!periods) return task;
 
@@ -63,26 +70,81 @@ export async function fetchPeakTask(
   };
   const [a, b] = await Promise.all([fetchSide(periods.a), fetchSide(periods.b)]);
   const isSelected = request.windowEnd > 0n;
-  const peak = await runTask(call, "peak", { profileTypeId, periods, a, b, isSelected }, [
+  const located = await runTask(call, "peak", { profileTypeId, periods, a, b, isSelected }, [
     ...a.reports,
     ...b.reports,
   ]);
+  const filter = parseSelector(labelSelector);
+  const newInstances = await findNewInstances(filter, { ...task, period: periods.a }, call);
+  // Against an empty baseline, every label value would stand out.
+  const peak = newInstances ? { ...located, labels: [], isUnusual: true } : located;
   if (!peak.isUnusual) return { ...task, peak };
 
-  const narrowed = { ...selection, matchers: [...selection.matchers, ...peak.labels.map(matcherOf)] };
-  // A new instance has no earlier heap, but its predecessors show what it started with.
-  const isNewHeap =
-    isGauge(profileTypeId) && peak.labels.some((label) => label.isNew && !label.isSampleLabel);
-  const sides = { a: during(periods.a, isNewHeap ? selection : narrowed), b: during(periods.b, narrowed) };
+  const narrowed = [...filter, ...peak.labels.map(conditionOf)];
+  const newLabel = peak.labels.find(({ isNew, isSampleLabel }) => isNew && !isSampleLabel);
+  const added = newInstances ?? (newLabel && conditionOf(newLabel));
+  // A question about new instances is one about their peers, or else about those they replaced. A
+  // question about the service stays one about its baseline.
+  const times = newInstances ? [periods.b, periods.a] : [periods.a];
+  const peers = added && (await findPeers(peersOf(narrowed, added), { ...task, times }, call));
+  const selections = { a: peers ?? selectionOf(narrowed, periods.a), b: selectionOf(narrowed, periods.b) };
   const [inputs, prefixes] = await Promise.all([
-    call.fetchComparison({ profileTypeId, ...sides }),
+    call.fetchComparison({
+      profileTypeId,
+      a: parsed(selections.a, profileTypeId, call),
+      b: parsed(selections.b, profileTypeId, call),
+    }),
     call.fetchOwnCodePrefixes(),
   ]);
-  return { ...task, peak, inputs: { ...inputs, divisorsMs: [a.divisorMs, b.divisorMs] }, prefixes };
+  const sides = { selections, isAgainstPeers: peers !== undefined, divisorsMs: [a.divisorMs, b.divisorMs] };
+  return { ...task, peak, inputs: { ...inputs, ...sides }, prefixes };
+}
+
+/** Returns the filter's condition on instances, if they missed most of the baseline. */
+async function findNewInstances(
+  filter: readonly Condition[],
+  { profileTypeId, period }: { readonly profileTypeId: string; readonly period: Period },
+  call: FindingsCall,
+): Promise<Condition | undefined> {
+  const instances = instanceCondition(filter);
+  if (!instances) return undefined;
+  // An endpoint that had no requests does not make its instance new.
+  const own = [...filter.filter(({ name }) => name === "service_name"), instances];
+  const firstMs = await fetchFirstMs(selectionOf(own, period), profileTypeId, call);
+  return firstMs > (period.startMs + period.endMs) / 2 ? instances : undefined;
+}
+
+/** Selects the peers of new instances, during the first of `times` in which there were any. */
+async function findPeers(
+  peers: readonly Condition[],
+  { profileTypeId, times }: { readonly profileTypeId: string; readonly times: readonly Period[] },
+  call: FindingsCall,
+): Promise<ComparedSelection | undefined> {
+  for (const period of times) {
+    const selection = selectionOf(peers, period);
+    if (Number.isFinite(await fetchFirstMs(selection, profileTypeId, call))) return selection;
+  }
+  return undefined;
+}
+
+/** Returns the time of a selection's first profile, or Infinity if it has none. */
+async function fetchFirstMs(selection: ComparedSelection, profileTypeId: string, call: FindingsCall) {
+  const query = parsed(selection, profileTypeId, call);
+  const { groups } = decodeUsage(await call.fetchUsage({ ...query, grid: oneStep(query.range) }));
+  return Math.min(...groups.map(({ firstMs }) => firstMs));
+}
+
+function selectionOf(filter: readonly Condition[], { startMs, endMs }: Period): ComparedSelection {
+  return { labelSelector: selectorOf(filter), start: startMs, end: endMs };
+}
+
+function parsed({ labelSelector, start, end }: ComparedSelection, profileTypeId: string, call: FindingsCall) {
+  return call.parseSelection({ profileTypeId, labelSelector, start: BigInt(start), end: BigInt(end) });
 }
 
 async function fetchPeriods(selection: SampleSelection, request: ExplainPeakRequest, call: FindingsCall) {
   const asked = windowOf(request);
+  const baseline = baselineOf(request, call);
   if (!selection.range) return undefined;
   // The tenant's limits may have shortened the range.
   const range = { startMs: selection.range.startMs, endMs: selection.range.endMs + 1 };
@@ -100,7 +162,7 @@ async function fetchPeriods(selection: SampleSelection, request: ExplainPeakRequ
     mergeUsage(decodeUsage(await call.fetchUsage(own)).groups, grid);
   const usage = await fetchTotal(query);
   const options = { grid, window, isGauge: gauge };
-  const periods = choosePeriods(usage, options);
+  const periods = choosePeriods(usage, options, baseline);
   if (window || !periods || !isWaiting(request.profileTypeId)) return periods;
 
   // A thread that waits in a request instead of in its pool leaves the total waiting time as it
@@ -120,15 +182,19 @@ function windowOf({ start, end, windowStart, windowEnd }: ExplainPeakRequest): P
   );
 }
 
-function during({ startMs, endMs }: Period, selection: SampleSelection): SampleSelection {
-  return { ...selection, range: { startMs, endMs: endMs - 1 } };
+/** The baseline has its own range, to which the tenant's limits apply. */
+function baselineOf(request: ExplainPeakRequest, call: FindingsCall): Period | undefined {
+  const { baselineStart: start, baselineEnd: end, windowEnd } = request;
+  if (start === 0n && end === 0n) return undefined;
+  if (windowEnd === 0n || start >= end) {
+    throw new InvalidArgumentError(
+      `a baseline needs a window, and must end after it starts: baseline_start=${start} baseline_end=${end}`,
+    );
+  }
+  const { range } = call.parseSelection({ ...request, start, end });
+  return range && { startMs: range.startMs, endMs: range.endMs + 1 };
 }
 
-function matcherOf({ name, values, isSampleLabel }: LabelChange): Matcher {
-  // This drops the samples without the label, such as those of idle threads. The other endpoints
-  // stay, since they show which callers all requests share.
-  if (isSampleLabel) return { name, type: MatchType.NOT_EQUAL, value: "" };
-  return values.length > 1
-    ? { name, type: MatchType.REGEX, value: literalPattern(values) }
-    : { name, type: MatchType.EQUAL, value: values[0]! };
+function during({ startMs, endMs }: Period, selection: SampleSelection): SampleSelection {
+  return { ...selection, range: { startMs, endMs: endMs - 1 } };
 }

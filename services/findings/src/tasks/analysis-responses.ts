@@ -5,11 +5,13 @@ import { type ComparisonInputs, decodeReduced } from "@hearth/analysis/queries";
 import {
   type Acceptance,
   compareAmounts,
+  type ComparedSelection,
   compareProfiles,
   explainPeak,
   listFindings,
   type LocatedPeak,
   type Regression,
+  withPlace,
 } from "@hearth/findings";
 
 import { decodeComparison } from "./decode-comparison.ts";
@@ -21,15 +23,25 @@ export interface ComparisonTask extends ComparisonInputs {
   readonly options: AnalysisOptions;
   /** Asks for a verdict on the code, even if no version label tells the sides apart. */
   readonly isOtherCode: boolean;
+  readonly isAgainstPeers: boolean;
+  /** The selector of side B, which is the place of the explanation. */
+  readonly labelSelector: string;
 }
 
 export interface ExplanationTask {
   readonly profileTypeId: string;
+  readonly labelSelector: string;
   /** Absent if there is no baseline. */
   readonly peak?: LocatedPeak;
   /** Absent unless the peak is unusual. */
-  readonly inputs?: ComparisonInputs;
+  readonly inputs?: ComparisonInputs & PeakSides;
   readonly prefixes?: readonly string[];
+}
+
+/** The profiles whose samples explain a peak. */
+export interface PeakSides {
+  readonly selections: Record<"a" | "b", ComparedSelection>;
+  readonly isAgainstPeers: boolean;
 }
 
 export interface StoredRegression extends StoredRecord {
@@ -41,7 +53,7 @@ export function comparisonResponse(task: ComparisonTask): object {
   const { profileTypeId, options, selections, levelsAreTotals } = task;
   // If the aggregates cover only some of the profiles, `whole` has the sums of all of them.
   const whole = task.whole && decodeReduced(task.whole, options);
-  const sides = decodeComparison(task);
+  const sides = decodeComparison(task, task.isAgainstPeers);
   const version = sides.newVersion;
   const isSameCode = version === undefined && !task.isOtherCode;
   const { finding, ...rest } = compareProfiles(
@@ -49,12 +61,19 @@ export function comparisonResponse(task: ComparisonTask): object {
     { ...options, profileTypeId, version, isSameCode, levelsAreTotals },
     whole,
   );
-  return { ...rest, levelsAreTotals, ...(finding && { finding: { ...finding, ...selections } }) };
+  return {
+    ...rest,
+    levelsAreTotals,
+    ...(finding && { finding: { ...withPlace(finding, task.labelSelector), ...selections } }),
+  };
 }
 
-export function peakResponse({ peak, inputs, prefixes, profileTypeId }: ExplanationTask): object {
-  const difference = inputs && compareAmounts(decodeComparison(inputs), { prefixes });
-  return explainPeak(peak, difference, profileTypeId);
+export function peakResponse({ peak, inputs, prefixes, ...question }: ExplanationTask): object {
+  const compared = inputs && {
+    ...inputs,
+    difference: compareAmounts(decodeComparison(inputs, inputs.isAgainstPeers), { prefixes }),
+  };
+  return explainPeak(peak, compared, question);
 }
 
 export function findingsResponse(task: { regressions: readonly StoredRegression[]; nowMs: number }): object {

@@ -4,7 +4,7 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
-import type { AcceptReleaseRequestSchema, AcceptReleaseResponseSchema, ComparedSelection, Finding, ListAcceptancesRequestSchema, ListAcceptancesResponseSchema, ListFindingsRequestSchema, ListFindingsResponseSchema, RecentRelease, RefreshFindingsRequestSchema, RefreshFindingsResponseSchema, Release, UndoAcceptanceRequestSchema, UndoAcceptanceResponseSchema } from "./findings_pb.ts";
+import type { AcceptReleaseRequestSchema, AcceptReleaseResponseSchema, ChangeExplanation, ComparedSelection, Finding, ListAcceptancesRequestSchema, ListAcceptancesResponseSchema, ListFindingsRequestSchema, ListFindingsResponseSchema, RecentRelease, RefreshFindingsRequestSchema, RefreshFindingsResponseSchema, Release, UndoAcceptanceRequestSchema, UndoAcceptanceResponseSchema } from "./findings_pb.ts";
 import { file_hearth_v1_findings } from "./findings_pb.ts";
 import type { Estimate, GetFunctionHistoryRequestSchema, GetFunctionHistoryResponseSchema, GetLineCostsRequestSchema, GetLineCostsResponseSchema, ListProfilesRequestSchema, ListProfilesResponseSchema, ListTopFunctionsRequestSchema, ListTopFunctionsResponseSchema, SampleFilter } from "./functions_pb.ts";
 import { file_hearth_v1_functions } from "./functions_pb.ts";
@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/analysis.proto.
  */
 export const file_hearth_v1_analysis: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvYW5hbHlzaXMucHJvdG8SCWhlYXJ0aC52MSK6AQoVQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSKwoHb3B0aW9ucxgFIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciKAAQoPQW5hbHlzaXNPcHRpb25zEhEKCW1heF9ub2RlcxgBIAEoBRIQCghtYXhfcm93cxgCIAEoBRIOCgZzZWFyY2gYAyABKAkSDQoFZm9jdXMYBCADKAkSFQoNZnVuY3Rpb25fbmFtZRgFIAEoCRISCgpvbWl0X2dyYXBoGAYgASgIIvMDChZBbmFseXplUHJvZmlsZVJlc3BvbnNlEg0KBXRvdGFsGAEgASgBEicKBWdyYXBoGAIgASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKwoJZnVuY3Rpb25zGAMgAygLMhguaGVhcnRoLnYxLkZ1bmN0aW9uVG90YWwSFgoOZnVuY3Rpb25fY291bnQYBCABKA0SIgoFY2FsbHMYBSADKAsyEy5oZWFydGgudjEuQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgGIAEoDRItCg1zZWxmX2J5X293bmVyGAcgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzEg8KB21hdGNoZWQYCCABKAESKQoHY2FsbGVycxgJIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYCiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgLIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiUKCGVzdGltYXRlGAwgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlEioKCWxpYnJhcmllcxgUIAMoCzIXLmhlYXJ0aC52MS5MaWJyYXJ5VG90YWwSFQoNbGlicmFyeV9jb3VudBgVIAEoDSJqCg1BbmFseXNpc0dyYXBoEg0KBW5hbWVzGAEgAygJEg4KBm93bmVycxgCIAMoCRIOCgZwYXJlbnQYAyADKA0SDAoEbmFtZRgEIAMoDRIMCgRzZWxmGAUgAygBEg4KBnNlbGZfYhgGIAMoASJJCg1GdW5jdGlvblRvdGFsEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDAoEc2VsZhgDIAEoARINCgV0b3RhbBgEIAEoASJICghDYWxsUGFpchIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEg0KBXZhbHVlGAQgASgBIjoKDExpYnJhcnlUb3RhbBIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg0KBXZhbHVlGAMgASgBIk4KC093bmVyVG90YWxzEgsKA293bhgBIAEoARIPCgdsaWJyYXJ5GAIgASgBEhAKCHN0YW5kYXJkGAMgASgBEg8KB3J1bnRpbWUYBCABKAEiRAoHT3duQ29kZRIQCghwcmVmaXhlcxgBIAMoCRIZChFpbmZlcnJlZF9wcmVmaXhlcxgCIAMoCRIMCgRydWxlGAMgASgJIvABChZDb21wYXJlUHJvZmlsZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRInCgFhGAIgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYAyABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SKwoHb3B0aW9ucxgEIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAUgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlchIVCg1pc19vdGhlcl9jb2RlGAYgASgIIqsFChdDb21wYXJlUHJvZmlsZXNSZXNwb25zZRIiCgFhGAEgASgLMhcuaGVhcnRoLnYxLkNvbXBhcmVkU2lkZRIiCgFiGAIgASgLMhcuaGVhcnRoLnYxLkNvbXBhcmVkU2lkZRIrCgZzY2FsZXMYAyABKAsyGy5oZWFydGgudjEuQ29tcGFyaXNvblNjYWxlcxIUCgx0b3RhbF9jaGFuZ2UYBCABKAESEwoLbG9hZF9jaGFuZ2UYBSABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgGIAEoARIXCg91bmNoYW5nZWRfc2hhcmUYByABKAESJwoFZ3JhcGgYCCABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIuCglmdW5jdGlvbnMYCSADKAsyGy5oZWFydGgudjEuQ29tcGFyZWRGdW5jdGlvbhIWCg5mdW5jdGlvbl9jb3VudBgKIAEoDRIqCgVjYWxscxgLIAMoCzIbLmhlYXJ0aC52MS5Db21wYXJlZENhbGxQYWlyEhIKCmNhbGxfY291bnQYDCABKA0SKQoHY2FsbGVycxgNIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYDiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgPIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiMKB2ZpbmRpbmcYECABKAsyEi5oZWFydGgudjEuRmluZGluZxIlCghlc3RpbWF0ZRgRIAEoCzITLmhlYXJ0aC52MS5Fc3RpbWF0ZRIpCgpkaWZmZXJlbmNlGBIgASgLMhUuaGVhcnRoLnYxLkRpZmZlcmVuY2USGQoRbGV2ZWxzX2FyZV90b3RhbHMYEyABKAgihQEKCkRpZmZlcmVuY2USCQoBYRgBIAEoARIJCgFiGAIgASgBEigKBWNhbGxzGAMgAygLMhkuaGVhcnRoLnYxLkNhbGxEaWZmZXJlbmNlEhIKCmNhbGxfY291bnQYBCABKA0SIwoHaG90c3BvdBgFIAEoCzISLmhlYXJ0aC52MS5Ib3RzcG90IlUKDkNhbGxEaWZmZXJlbmNlEg4KBmNhbGxlchgBIAEoCRIOCgZjYWxsZWUYAiABKAkSDQoFb3duZXIYAyABKAkSCQoBYRgEIAEoARIJCgFiGAUgASgBIngKB0hvdHNwb3QSFQoNZnVuY3Rpb25fbmFtZRgBIAEoCRIMCgRmaWxlGAIgASgJEgwKBGxpbmUYAyABKA0SDgoGY2FsbGVlGAQgASgJEgkKAWEYBSABKAESCQoBYhgGIAEoARIUCgxyZWFjaGVkX2Zyb20YByABKAkiiwEKEkV4cGxhaW5QZWFrUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhQKDHdpbmRvd19zdGFydBgFIAEoAxISCgp3aW5kb3dfZW5kGAYgASgDIuwBChNFeHBsYWluUGVha1Jlc3BvbnNlEg8KB3N1bW1hcnkYASABKAkSJAoBYRgCIAEoCzIZLmhlYXJ0aC52MS5NZWFzdXJlZFBlcmlvZBIkCgFiGAMgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEiYKBmxhYmVscxgEIAMoCzIWLmhlYXJ0aC52MS5MYWJlbENoYW5nZRIpCgpkaWZmZXJlbmNlGAUgASgLMhUuaGVhcnRoLnYxLkRpZmZlcmVuY2USJQoIZXN0aW1hdGUYBiABKAsyEy5oZWFydGgudjEuRXN0aW1hdGUiZAoLTGFiZWxDaGFuZ2USDAoEbmFtZRgBIAEoCRIOCgZ2YWx1ZXMYAiADKAkSDgoGY2hhbmdlGAMgASgBEhcKD2lzX3NhbXBsZV9sYWJlbBgEIAEoCBIOCgZpc19uZXcYBSABKAgilwEKDENvbXBhcmVkU2lkZRINCgV0b3RhbBgBIAEoARINCgVsZXZlbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhIKCmNvdmVyZWRfbXMYBCABKAESDwoHbWF0Y2hlZBgFIAEoARItCg1zZWxmX2J5X293bmVyGAYgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzIj0KEENvbXBhcmlzb25TY2FsZXMSDAoEd29yaxgBIAEoARIMCgRyYXRlGAIgASgBEg0KBXNoYXJlGAMgASgBIuABChBDb21wYXJlZEZ1bmN0aW9uEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDgoGc2VsZl9hGAMgASgBEg4KBnNlbGZfYhgEIAEoARIPCgd0b3RhbF9hGAUgASgBEg8KB3RvdGFsX2IYBiABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgHIAEoARIcChRzYW1lX3dvcmtfY2hhbmdlX2xvdxgIIAEoARIdChVzYW1lX3dvcmtfY2hhbmdlX2hpZ2gYCSABKAESFgoOaXNfc2lnbmlmaWNhbnQYCiABKAgixgEKEENvbXBhcmVkQ2FsbFBhaXISDgoGY2FsbGVyGAEgASgJEg4KBmNhbGxlZRgCIAEoCRINCgVvd25lchgDIAEoCRIJCgFhGAQgASgBEgkKAWIYBSABKAESGAoQc2FtZV93b3JrX2NoYW5nZRgGIAEoARIcChRzYW1lX3dvcmtfY2hhbmdlX2xvdxgHIAEoARIdChVzYW1lX3dvcmtfY2hhbmdlX2hpZ2gYCCABKAESFgoOaXNfc2lnbmlmaWNhbnQYCSABKAgieAoVR2V0TGFiZWxUb3RhbHNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSEgoKbWF4X3ZhbHVlcxgFIAEoDSK6AQoWR2V0TGFiZWxUb3RhbHNSZXNwb25zZRIyCg1wcm9maWxlX3R5cGVzGAEgAygLMhsuaGVhcnRoLnYxLlByb2ZpbGVUeXBlVXNhZ2USJgoGbGFiZWxzGAIgAygLMhYuaGVhcnRoLnYxLkxhYmVsVG90YWxzEhIKCm9taXRzX2VicGYYAyABKAgSFQoNcmF0ZXNfZnJvbV9tcxgEIAEoARIZChFsZXZlbHNfYXJlX3RvdGFscxgFIAEoCCKbAQoQUHJvZmlsZVR5cGVVc2FnZRIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSEAoIaXNfZ2F1Z2UYAiABKAgSDQoFdG90YWwYAyABKAESDQoFbGV2ZWwYBCABKAESFQoNcHJvZmlsZV9jb3VudBgFIAEoARISCgpjb3ZlcmVkX21zGAYgASgBEhMKC2ludGVydmFsX21zGAcgASgBIlwKC0xhYmVsVG90YWxzEgwKBG5hbWUYASABKAkSKgoGdmFsdWVzGAIgAygLMhouaGVhcnRoLnYxLkxhYmVsVmFsdWVUb3RhbBITCgt2YWx1ZV9jb3VudBgDIAEoDSJhCg9MYWJlbFZhbHVlVG90YWwSDQoFdmFsdWUYASABKAkSDQoFdG90YWwYAiABKAESDQoFbGV2ZWwYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoASK0AQoVR2V0R3JvdXBUb3RhbHNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIXCg9sYWJlbF9zZWxlY3RvcnMYAiADKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhAKCGdyb3VwX2J5GAUgAygJEicKBmZpbHRlchgGIAEoCzIXLmhlYXJ0aC52MS5TYW1wbGVGaWx0ZXISEgoKbWF4X2dyb3VwcxgHIAEoDSJtChZHZXRHcm91cFRvdGFsc1Jlc3BvbnNlEiUKBmdyb3VwcxgBIAMoCzIVLmhlYXJ0aC52MS5Hcm91cFRvdGFsEhQKDGlzX3RydW5jYXRlZBgCIAEoCBIWCg5pc19wcm92aXNpb25hbBgDIAEoCCIxCgpHcm91cFRvdGFsEhQKDGxhYmVsX3ZhbHVlcxgBIAMoCRINCgV0b3RhbBgCIAEoASLPAQoSTGlzdENoYW5nZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSFAoMc2VydmljZV9uYW1lGAUgASgJEhYKDmluY2x1ZGVfcG9pbnRzGAYgASgIEhQKDG1heF9zZXJ2aWNlcxgHIAEoDRITCgtza2lwX2NoZWNrcxgIIAEoCBITCgtza2lwX2xldmVscxgJIAEoCCLrAQoTTGlzdENoYW5nZXNSZXNwb25zZRIrCghzZXJ2aWNlcxgBIAMoCzIZLmhlYXJ0aC52MS5TZXJ2aWNlQ2hhbmdlcxIZCgxmbGVldF9jaGFuZ2UYAiABKAFIAIgBARIQCghpc19nYXVnZRgDIAEoCBIQCghzdGFydF9tcxgEIAEoARIPCgdzdGVwX21zGAUgASgBEhYKDnBlbmRpbmdfY2hlY2tzGAYgASgNEi4KDXJlcGxhY2VkX2VicGYYByADKAsyFy5oZWFydGgudjEuUmVwbGFjZWRFYnBmQg8KDV9mbGVldF9jaGFuZ2UiSQoTTGlzdE91dGxpZXJzUmVxdWVzdBIWCg5sYWJlbF9zZWxlY3RvchgBIAEoCRINCgVzdGFydBgCIAEoAxILCgNlbmQYAyABKAMiVgoUTGlzdE91dGxpZXJzUmVzcG9uc2USJAoIb3V0bGllcnMYASADKAsyEi5oZWFydGgudjEuT3V0bGllchIYChBjb21wYXJlZF9mcm9tX21zGAIgASgBIrMBCgdPdXRsaWVyEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYAiABKAkSDQoFbGFiZWwYAyABKAkSEAoIaW5zdGFuY2UYBCABKAkSEAoIc3RhcnRfbXMYBSABKAESDgoGZW5kX21zGAYgASgBEhMKC3VzdWFsX2xldmVsGAcgASgBEg0KBWxldmVsGAggASgBEhIKCnBlZXJfbGV2ZWwYCSABKAEiPwoMUmVwbGFjZWRFYnBmEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIZChFwcmVmZXJyZWRfc2VydmljZRgCIAEoCSKKBAoOU2VydmljZUNoYW5nZXMSFAoMc2VydmljZV9uYW1lGAEgASgJEg0KBWxldmVsGAIgASgBEhsKDnByZXZpb3VzX2xldmVsGAMgASgBSACIAQESGgoNcGVyaW9kX2NoYW5nZRgEIAEoAUgBiAEBEiEKFGNoYW5nZV9hZ2FpbnN0X2ZsZWV0GAUgASgBSAKIAQESJgoGZXZlbnRzGAYgAygLMhYuaGVhcnRoLnYxLkNoYW5nZUV2ZW50EiQKCHJlbGVhc2VzGAcgAygLMhIuaGVhcnRoLnYxLlJlbGVhc2USDgoGcG9pbnRzGAggAygBEhcKD3ByZXZpb3VzX3BvaW50cxgJIAMoARITCgtpbnRlcnZhbF9tcxgKIAEoARIcChRoYXNfcmVjdXJyaW5nX3NwaWtlcxgLIAEoCBIVCg12ZXJzaW9uX2xhYmVsGAwgASgJEhcKD3Byb2ZpbGVfdHlwZV9pZBgNIAEoCRIxCg9yZWNlbnRfcmVsZWFzZXMYDiADKAsyGC5oZWFydGgudjEuUmVjZW50UmVsZWFzZRIRCglhY3RpdmVfbXMYDyABKAESGQoRc2VsZWN0ZWRfdmVyc2lvbnMYHiADKAlCEQoPX3ByZXZpb3VzX2xldmVsQhAKDl9wZXJpb2RfY2hhbmdlQhcKFV9jaGFuZ2VfYWdhaW5zdF9mbGVldCKiAgoLQ2hhbmdlRXZlbnQSDAoEdHlwZRgBIAEoCRIPCgd0aW1lX21zGAIgASgBEhQKDHRvdGFsX2NoYW5nZRgDIAEoARIpCgZiZWZvcmUYBCABKAsyGS5oZWFydGgudjEuTWVhc3VyZWRQZXJpb2QSKAoFYWZ0ZXIYBSABKAsyGS5oZWFydGgudjEuTWVhc3VyZWRQZXJpb2QSIwoHcmVsZWFzZRgGIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlEg8KB2lzX292ZXIYByABKAgSIwoHZmluZGluZxgIIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEi4KEmNvaW5jaWRpbmdfcmVsZWFzZRgJIAEoCzISLmhlYXJ0aC52MS5SZWxlYXNlIkEKDk1lYXN1cmVkUGVyaW9kEhAKCHN0YXJ0X21zGAEgASgBEg4KBmVuZF9tcxgCIAEoARINCgVsZXZlbBgDIAEoATK/CwoPQW5hbHlzaXNTZXJ2aWNlEloKDkFuYWx5emVQcm9maWxlEiAuaGVhcnRoLnYxLkFuYWx5emVQcm9maWxlUmVxdWVzdBohLmhlYXJ0aC52MS5BbmFseXplUHJvZmlsZVJlc3BvbnNlIgOQAgESXQoPQ29tcGFyZVByb2ZpbGVzEiEuaGVhcnRoLnYxLkNvbXBhcmVQcm9maWxlc1JlcXVlc3QaIi5oZWFydGgudjEuQ29tcGFyZVByb2ZpbGVzUmVzcG9uc2UiA5ACARJRCgtFeHBsYWluUGVhaxIdLmhlYXJ0aC52MS5FeHBsYWluUGVha1JlcXVlc3QaHi5oZWFydGgudjEuRXhwbGFpblBlYWtSZXNwb25zZSIDkAIBEmYKEkdldEZ1bmN0aW9uSGlzdG9yeRIkLmhlYXJ0aC52MS5HZXRGdW5jdGlvbkhpc3RvcnlSZXF1ZXN0GiUuaGVhcnRoLnYxLkdldEZ1bmN0aW9uSGlzdG9yeVJlc3BvbnNlIgOQAgESVAoMTGlzdFByb2ZpbGVzEh4uaGVhcnRoLnYxLkxpc3RQcm9maWxlc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdFByb2ZpbGVzUmVzcG9uc2UiA5ACARJUCgxHZXRMaW5lQ29zdHMSHi5oZWFydGgudjEuR2V0TGluZUNvc3RzUmVxdWVzdBofLmhlYXJ0aC52MS5HZXRMaW5lQ29zdHNSZXNwb25zZSIDkAIBEmAKEExpc3RUb3BGdW5jdGlvbnMSIi5oZWFydGgudjEuTGlzdFRvcEZ1bmN0aW9uc1JlcXVlc3QaIy5oZWFydGgudjEuTGlzdFRvcEZ1bmN0aW9uc1Jlc3BvbnNlIgOQAgESWgoOR2V0TGFiZWxUb3RhbHMSIC5oZWFydGgudjEuR2V0TGFiZWxUb3RhbHNSZXF1ZXN0GiEuaGVhcnRoLnYxLkdldExhYmVsVG90YWxzUmVzcG9uc2UiA5ACARJaCg5HZXRHcm91cFRvdGFscxIgLmhlYXJ0aC52MS5HZXRHcm91cFRvdGFsc1JlcXVlc3QaIS5oZWFydGgudjEuR2V0R3JvdXBUb3RhbHNSZXNwb25zZSIDkAIBElEKC0xpc3RDaGFuZ2VzEh0uaGVhcnRoLnYxLkxpc3RDaGFuZ2VzUmVxdWVzdBoeLmhlYXJ0aC52MS5MaXN0Q2hhbmdlc1Jlc3BvbnNlIgOQAgESVAoMTGlzdE91dGxpZXJzEh4uaGVhcnRoLnYxLkxpc3RPdXRsaWVyc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdE91dGxpZXJzUmVzcG9uc2UiA5ACARJUCgxMaXN0RmluZGluZ3MSHi5oZWFydGgudjEuTGlzdEZpbmRpbmdzUmVxdWVzdBofLmhlYXJ0aC52MS5MaXN0RmluZGluZ3NSZXNwb25zZSIDkAIBEl0KD1JlZnJlc2hGaW5kaW5ncxIhLmhlYXJ0aC52MS5SZWZyZXNoRmluZGluZ3NSZXF1ZXN0GiIuaGVhcnRoLnYxLlJlZnJlc2hGaW5kaW5nc1Jlc3BvbnNlIgOQAgISVwoNQWNjZXB0UmVsZWFzZRIfLmhlYXJ0aC52MS5BY2NlcHRSZWxlYXNlUmVxdWVzdBogLmhlYXJ0aC52MS5BY2NlcHRSZWxlYXNlUmVzcG9uc2UiA5ACAhJaCg5VbmRvQWNjZXB0YW5jZRIgLmhlYXJ0aC52MS5VbmRvQWNjZXB0YW5jZVJlcXVlc3QaIS5oZWFydGgudjEuVW5kb0FjY2VwdGFuY2VSZXNwb25zZSIDkAICEl0KD0xpc3RBY2NlcHRhbmNlcxIhLmhlYXJ0aC52MS5MaXN0QWNjZXB0YW5jZXNSZXF1ZXN0GiIuaGVhcnRoLnYxLkxpc3RBY2NlcHRhbmNlc1Jlc3BvbnNlIgOQAgFiBnByb3RvMw", [file_hearth_v1_findings, file_hearth_v1_functions]);
+  fileDesc("ChhoZWFydGgvdjEvYW5hbHlzaXMucHJvdG8SCWhlYXJ0aC52MSK6AQoVQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSKwoHb3B0aW9ucxgFIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciKAAQoPQW5hbHlzaXNPcHRpb25zEhEKCW1heF9ub2RlcxgBIAEoBRIQCghtYXhfcm93cxgCIAEoBRIOCgZzZWFyY2gYAyABKAkSDQoFZm9jdXMYBCADKAkSFQoNZnVuY3Rpb25fbmFtZRgFIAEoCRISCgpvbWl0X2dyYXBoGAYgASgIIvMDChZBbmFseXplUHJvZmlsZVJlc3BvbnNlEg0KBXRvdGFsGAEgASgBEicKBWdyYXBoGAIgASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKwoJZnVuY3Rpb25zGAMgAygLMhguaGVhcnRoLnYxLkZ1bmN0aW9uVG90YWwSFgoOZnVuY3Rpb25fY291bnQYBCABKA0SIgoFY2FsbHMYBSADKAsyEy5oZWFydGgudjEuQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgGIAEoDRItCg1zZWxmX2J5X293bmVyGAcgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzEg8KB21hdGNoZWQYCCABKAESKQoHY2FsbGVycxgJIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYCiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgLIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiUKCGVzdGltYXRlGAwgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlEioKCWxpYnJhcmllcxgUIAMoCzIXLmhlYXJ0aC52MS5MaWJyYXJ5VG90YWwSFQoNbGlicmFyeV9jb3VudBgVIAEoDSJqCg1BbmFseXNpc0dyYXBoEg0KBW5hbWVzGAEgAygJEg4KBm93bmVycxgCIAMoCRIOCgZwYXJlbnQYAyADKA0SDAoEbmFtZRgEIAMoDRIMCgRzZWxmGAUgAygBEg4KBnNlbGZfYhgGIAMoASJJCg1GdW5jdGlvblRvdGFsEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDAoEc2VsZhgDIAEoARINCgV0b3RhbBgEIAEoASJICghDYWxsUGFpchIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEg0KBXZhbHVlGAQgASgBIjoKDExpYnJhcnlUb3RhbBIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg0KBXZhbHVlGAMgASgBIk4KC093bmVyVG90YWxzEgsKA293bhgBIAEoARIPCgdsaWJyYXJ5GAIgASgBEhAKCHN0YW5kYXJkGAMgASgBEg8KB3J1bnRpbWUYBCABKAEiRAoHT3duQ29kZRIQCghwcmVmaXhlcxgBIAMoCRIZChFpbmZlcnJlZF9wcmVmaXhlcxgCIAMoCRIMCgRydWxlGAMgASgJIooCChZDb21wYXJlUHJvZmlsZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRInCgFhGAIgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYAyABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SKwoHb3B0aW9ucxgEIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAUgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlchIVCg1pc19vdGhlcl9jb2RlGAYgASgIEhgKEGlzX2FnYWluc3RfcGVlcnMYByABKAgiqwUKF0NvbXBhcmVQcm9maWxlc1Jlc3BvbnNlEiIKAWEYASABKAsyFy5oZWFydGgudjEuQ29tcGFyZWRTaWRlEiIKAWIYAiABKAsyFy5oZWFydGgudjEuQ29tcGFyZWRTaWRlEisKBnNjYWxlcxgDIAEoCzIbLmhlYXJ0aC52MS5Db21wYXJpc29uU2NhbGVzEhQKDHRvdGFsX2NoYW5nZRgEIAEoARITCgtsb2FkX2NoYW5nZRgFIAEoARIYChBzYW1lX3dvcmtfY2hhbmdlGAYgASgBEhcKD3VuY2hhbmdlZF9zaGFyZRgHIAEoARInCgVncmFwaBgIIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEi4KCWZ1bmN0aW9ucxgJIAMoCzIbLmhlYXJ0aC52MS5Db21wYXJlZEZ1bmN0aW9uEhYKDmZ1bmN0aW9uX2NvdW50GAogASgNEioKBWNhbGxzGAsgAygLMhsuaGVhcnRoLnYxLkNvbXBhcmVkQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgMIAEoDRIpCgdjYWxsZXJzGA0gASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKQoHY2FsbGVlcxgOIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEiQKCG93bl9jb2RlGA8gASgLMhIuaGVhcnRoLnYxLk93bkNvZGUSIwoHZmluZGluZxgQIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEiUKCGVzdGltYXRlGBEgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlEikKCmRpZmZlcmVuY2UYEiABKAsyFS5oZWFydGgudjEuRGlmZmVyZW5jZRIZChFsZXZlbHNfYXJlX3RvdGFscxgTIAEoCCKfAQoKRGlmZmVyZW5jZRIJCgFhGAEgASgBEgkKAWIYAiABKAESKAoFY2FsbHMYAyADKAsyGS5oZWFydGgudjEuQ2FsbERpZmZlcmVuY2USEgoKY2FsbF9jb3VudBgEIAEoDRIjCgdob3RzcG90GAUgASgLMhIuaGVhcnRoLnYxLkhvdHNwb3QSGAoQaXNfYWdhaW5zdF9wZWVycxgGIAEoCCJVCg5DYWxsRGlmZmVyZW5jZRIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEgkKAWEYBCABKAESCQoBYhgFIAEoASKHAQoHSG90c3BvdBIVCg1mdW5jdGlvbl9uYW1lGAEgASgJEgwKBGZpbGUYAiABKAkSDAoEbGluZRgDIAEoDRIOCgZjYWxsZWUYBCABKAkSCQoBYRgFIAEoARIJCgFiGAYgASgBEg8KB2NhbGxlcnMYCCADKAlKBAgHEAhSDHJlYWNoZWRfZnJvbSK5AQoSRXhwbGFpblBlYWtSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSFAoMd2luZG93X3N0YXJ0GAUgASgDEhIKCndpbmRvd19lbmQYBiABKAMSFgoOYmFzZWxpbmVfc3RhcnQYByABKAMSFAoMYmFzZWxpbmVfZW5kGAggASgDIvoCChNFeHBsYWluUGVha1Jlc3BvbnNlEg8KB291dGNvbWUYByABKAkSMQoLZXhwbGFuYXRpb24YCCABKAsyHC5oZWFydGgudjEuQ2hhbmdlRXhwbGFuYXRpb24SJAoBYRgCIAEoCzIZLmhlYXJ0aC52MS5NZWFzdXJlZFBlcmlvZBIkCgFiGAMgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEikKCmRpZmZlcmVuY2UYBSABKAsyFS5oZWFydGgudjEuRGlmZmVyZW5jZRIxCgtzZWxlY3Rpb25fYRgJIAEoCzIcLmhlYXJ0aC52MS5Db21wYXJlZFNlbGVjdGlvbhIxCgtzZWxlY3Rpb25fYhgKIAEoCzIcLmhlYXJ0aC52MS5Db21wYXJlZFNlbGVjdGlvbhIlCghlc3RpbWF0ZRgGIAEoCzITLmhlYXJ0aC52MS5Fc3RpbWF0ZUoECAEQAkoECAQQBVIHc3VtbWFyeVIGbGFiZWxzIpcBCgxDb21wYXJlZFNpZGUSDQoFdG90YWwYASABKAESDQoFbGV2ZWwYAiABKAESFQoNcHJvZmlsZV9jb3VudBgDIAEoARISCgpjb3ZlcmVkX21zGAQgASgBEg8KB21hdGNoZWQYBSABKAESLQoNc2VsZl9ieV9vd25lchgGIAEoCzIWLmhlYXJ0aC52MS5Pd25lclRvdGFscyI9ChBDb21wYXJpc29uU2NhbGVzEgwKBHdvcmsYASABKAESDAoEcmF0ZRgCIAEoARINCgVzaGFyZRgDIAEoASLgAQoQQ29tcGFyZWRGdW5jdGlvbhIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg4KBnNlbGZfYRgDIAEoARIOCgZzZWxmX2IYBCABKAESDwoHdG90YWxfYRgFIAEoARIPCgd0b3RhbF9iGAYgASgBEhgKEHNhbWVfd29ya19jaGFuZ2UYByABKAESHAoUc2FtZV93b3JrX2NoYW5nZV9sb3cYCCABKAESHQoVc2FtZV93b3JrX2NoYW5nZV9oaWdoGAkgASgBEhYKDmlzX3NpZ25pZmljYW50GAogASgIIsYBChBDb21wYXJlZENhbGxQYWlyEg4KBmNhbGxlchgBIAEoCRIOCgZjYWxsZWUYAiABKAkSDQoFb3duZXIYAyABKAkSCQoBYRgEIAEoARIJCgFiGAUgASgBEhgKEHNhbWVfd29ya19jaGFuZ2UYBiABKAESHAoUc2FtZV93b3JrX2NoYW5nZV9sb3cYByABKAESHQoVc2FtZV93b3JrX2NoYW5nZV9oaWdoGAggASgBEhYKDmlzX3NpZ25pZmljYW50GAkgASgIIngKFUdldExhYmVsVG90YWxzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhIKCm1heF92YWx1ZXMYBSABKA0iugEKFkdldExhYmVsVG90YWxzUmVzcG9uc2USMgoNcHJvZmlsZV90eXBlcxgBIAMoCzIbLmhlYXJ0aC52MS5Qcm9maWxlVHlwZVVzYWdlEiYKBmxhYmVscxgCIAMoCzIWLmhlYXJ0aC52MS5MYWJlbFRvdGFscxISCgpvbWl0c19lYnBmGAMgASgIEhUKDXJhdGVzX2Zyb21fbXMYBCABKAESGQoRbGV2ZWxzX2FyZV90b3RhbHMYBSABKAgimwEKEFByb2ZpbGVUeXBlVXNhZ2USFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEhAKCGlzX2dhdWdlGAIgASgIEg0KBXRvdGFsGAMgASgBEg0KBWxldmVsGAQgASgBEhUKDXByb2ZpbGVfY291bnQYBSABKAESEgoKY292ZXJlZF9tcxgGIAEoARITCgtpbnRlcnZhbF9tcxgHIAEoASJcCgtMYWJlbFRvdGFscxIMCgRuYW1lGAEgASgJEioKBnZhbHVlcxgCIAMoCzIaLmhlYXJ0aC52MS5MYWJlbFZhbHVlVG90YWwSEwoLdmFsdWVfY291bnQYAyABKA0iYQoPTGFiZWxWYWx1ZVRvdGFsEg0KBXZhbHVlGAEgASgJEg0KBXRvdGFsGAIgASgBEg0KBWxldmVsGAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAEitAEKFUdldEdyb3VwVG90YWxzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFwoPbGFiZWxfc2VsZWN0b3JzGAIgAygJEg0KBXN0YXJ0GAMgASgDEgsKA2VuZBgEIAEoAxIQCghncm91cF9ieRgFIAMoCRInCgZmaWx0ZXIYBiABKAsyFy5oZWFydGgudjEuU2FtcGxlRmlsdGVyEhIKCm1heF9ncm91cHMYByABKA0ibQoWR2V0R3JvdXBUb3RhbHNSZXNwb25zZRIlCgZncm91cHMYASADKAsyFS5oZWFydGgudjEuR3JvdXBUb3RhbBIUCgxpc190cnVuY2F0ZWQYAiABKAgSFgoOaXNfcHJvdmlzaW9uYWwYAyABKAgiMQoKR3JvdXBUb3RhbBIUCgxsYWJlbF92YWx1ZXMYASADKAkSDQoFdG90YWwYAiABKAEizwEKEkxpc3RDaGFuZ2VzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhQKDHNlcnZpY2VfbmFtZRgFIAEoCRIWCg5pbmNsdWRlX3BvaW50cxgGIAEoCBIUCgxtYXhfc2VydmljZXMYByABKA0SEwoLc2tpcF9jaGVja3MYCCABKAgSEwoLc2tpcF9sZXZlbHMYCSABKAgi6wEKE0xpc3RDaGFuZ2VzUmVzcG9uc2USKwoIc2VydmljZXMYASADKAsyGS5oZWFydGgudjEuU2VydmljZUNoYW5nZXMSGQoMZmxlZXRfY2hhbmdlGAIgASgBSACIAQESEAoIaXNfZ2F1Z2UYAyABKAgSEAoIc3RhcnRfbXMYBCABKAESDwoHc3RlcF9tcxgFIAEoARIWCg5wZW5kaW5nX2NoZWNrcxgGIAEoDRIuCg1yZXBsYWNlZF9lYnBmGAcgAygLMhcuaGVhcnRoLnYxLlJlcGxhY2VkRWJwZkIPCg1fZmxlZXRfY2hhbmdlIkkKE0xpc3RPdXRsaWVyc1JlcXVlc3QSFgoObGFiZWxfc2VsZWN0b3IYASABKAkSDQoFc3RhcnQYAiABKAMSCwoDZW5kGAMgASgDIlYKFExpc3RPdXRsaWVyc1Jlc3BvbnNlEiQKCG91dGxpZXJzGAEgAygLMhIuaGVhcnRoLnYxLk91dGxpZXISGAoQY29tcGFyZWRfZnJvbV9tcxgCIAEoASKzAQoHT3V0bGllchIUCgxzZXJ2aWNlX25hbWUYASABKAkSFwoPcHJvZmlsZV90eXBlX2lkGAIgASgJEg0KBWxhYmVsGAMgASgJEhAKCGluc3RhbmNlGAQgASgJEhAKCHN0YXJ0X21zGAUgASgBEg4KBmVuZF9tcxgGIAEoARITCgt1c3VhbF9sZXZlbBgHIAEoARINCgVsZXZlbBgIIAEoARISCgpwZWVyX2xldmVsGAkgASgBIj8KDFJlcGxhY2VkRWJwZhIUCgxzZXJ2aWNlX25hbWUYASABKAkSGQoRcHJlZmVycmVkX3NlcnZpY2UYAiABKAkiigQKDlNlcnZpY2VDaGFuZ2VzEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRINCgVsZXZlbBgCIAEoARIbCg5wcmV2aW91c19sZXZlbBgDIAEoAUgAiAEBEhoKDXBlcmlvZF9jaGFuZ2UYBCABKAFIAYgBARIhChRjaGFuZ2VfYWdhaW5zdF9mbGVldBgFIAEoAUgCiAEBEiYKBmV2ZW50cxgGIAMoCzIWLmhlYXJ0aC52MS5DaGFuZ2VFdmVudBIkCghyZWxlYXNlcxgHIAMoCzISLmhlYXJ0aC52MS5SZWxlYXNlEg4KBnBvaW50cxgIIAMoARIXCg9wcmV2aW91c19wb2ludHMYCSADKAESEwoLaW50ZXJ2YWxfbXMYCiABKAESHAoUaGFzX3JlY3VycmluZ19zcGlrZXMYCyABKAgSFQoNdmVyc2lvbl9sYWJlbBgMIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYDSABKAkSMQoPcmVjZW50X3JlbGVhc2VzGA4gAygLMhguaGVhcnRoLnYxLlJlY2VudFJlbGVhc2USEQoJYWN0aXZlX21zGA8gASgBEhkKEXNlbGVjdGVkX3ZlcnNpb25zGB4gAygJQhEKD19wcmV2aW91c19sZXZlbEIQCg5fcGVyaW9kX2NoYW5nZUIXChVfY2hhbmdlX2FnYWluc3RfZmxlZXQiogIKC0NoYW5nZUV2ZW50EgwKBHR5cGUYASABKAkSDwoHdGltZV9tcxgCIAEoARIUCgx0b3RhbF9jaGFuZ2UYAyABKAESKQoGYmVmb3JlGAQgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEigKBWFmdGVyGAUgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEiMKB3JlbGVhc2UYBiABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIPCgdpc19vdmVyGAcgASgIEiMKB2ZpbmRpbmcYCCABKAsyEi5oZWFydGgudjEuRmluZGluZxIuChJjb2luY2lkaW5nX3JlbGVhc2UYCSABKAsyEi5oZWFydGgudjEuUmVsZWFzZSJBCg5NZWFzdXJlZFBlcmlvZBIQCghzdGFydF9tcxgBIAEoARIOCgZlbmRfbXMYAiABKAESDQoFbGV2ZWwYAyABKAEyvwsKD0FuYWx5c2lzU2VydmljZRJaCg5BbmFseXplUHJvZmlsZRIgLmhlYXJ0aC52MS5BbmFseXplUHJvZmlsZVJlcXVlc3QaIS5oZWFydGgudjEuQW5hbHl6ZVByb2ZpbGVSZXNwb25zZSIDkAIBEl0KD0NvbXBhcmVQcm9maWxlcxIhLmhlYXJ0aC52MS5Db21wYXJlUHJvZmlsZXNSZXF1ZXN0GiIuaGVhcnRoLnYxLkNvbXBhcmVQcm9maWxlc1Jlc3BvbnNlIgOQAgESUQoLRXhwbGFpblBlYWsSHS5oZWFydGgudjEuRXhwbGFpblBlYWtSZXF1ZXN0Gh4uaGVhcnRoLnYxLkV4cGxhaW5QZWFrUmVzcG9uc2UiA5ACARJmChJHZXRGdW5jdGlvbkhpc3RvcnkSJC5oZWFydGgudjEuR2V0RnVuY3Rpb25IaXN0b3J5UmVxdWVzdBolLmhlYXJ0aC52MS5HZXRGdW5jdGlvbkhpc3RvcnlSZXNwb25zZSIDkAIBElQKDExpc3RQcm9maWxlcxIeLmhlYXJ0aC52MS5MaXN0UHJvZmlsZXNSZXF1ZXN0Gh8uaGVhcnRoLnYxLkxpc3RQcm9maWxlc1Jlc3BvbnNlIgOQAgESVAoMR2V0TGluZUNvc3RzEh4uaGVhcnRoLnYxLkdldExpbmVDb3N0c1JlcXVlc3QaHy5oZWFydGgudjEuR2V0TGluZUNvc3RzUmVzcG9uc2UiA5ACARJgChBMaXN0VG9wRnVuY3Rpb25zEiIuaGVhcnRoLnYxLkxpc3RUb3BGdW5jdGlvbnNSZXF1ZXN0GiMuaGVhcnRoLnYxLkxpc3RUb3BGdW5jdGlvbnNSZXNwb25zZSIDkAIBEloKDkdldExhYmVsVG90YWxzEiAuaGVhcnRoLnYxLkdldExhYmVsVG90YWxzUmVxdWVzdBohLmhlYXJ0aC52MS5HZXRMYWJlbFRvdGFsc1Jlc3BvbnNlIgOQAgESWgoOR2V0R3JvdXBUb3RhbHMSIC5oZWFydGgudjEuR2V0R3JvdXBUb3RhbHNSZXF1ZXN0GiEuaGVhcnRoLnYxLkdldEdyb3VwVG90YWxzUmVzcG9uc2UiA5ACARJRCgtMaXN0Q2hhbmdlcxIdLmhlYXJ0aC52MS5MaXN0Q2hhbmdlc1JlcXVlc3QaHi5oZWFydGgudjEuTGlzdENoYW5nZXNSZXNwb25zZSIDkAIBElQKDExpc3RPdXRsaWVycxIeLmhlYXJ0aC52MS5MaXN0T3V0bGllcnNSZXF1ZXN0Gh8uaGVhcnRoLnYxLkxpc3RPdXRsaWVyc1Jlc3BvbnNlIgOQAgESVAoMTGlzdEZpbmRpbmdzEh4uaGVhcnRoLnYxLkxpc3RGaW5kaW5nc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdEZpbmRpbmdzUmVzcG9uc2UiA5ACARJdCg9SZWZyZXNoRmluZGluZ3MSIS5oZWFydGgudjEuUmVmcmVzaEZpbmRpbmdzUmVxdWVzdBoiLmhlYXJ0aC52MS5SZWZyZXNoRmluZGluZ3NSZXNwb25zZSIDkAICElcKDUFjY2VwdFJlbGVhc2USHy5oZWFydGgudjEuQWNjZXB0UmVsZWFzZVJlcXVlc3QaIC5oZWFydGgudjEuQWNjZXB0UmVsZWFzZVJlc3BvbnNlIgOQAgISWgoOVW5kb0FjY2VwdGFuY2USIC5oZWFydGgudjEuVW5kb0FjY2VwdGFuY2VSZXF1ZXN0GiEuaGVhcnRoLnYxLlVuZG9BY2NlcHRhbmNlUmVzcG9uc2UiA5ACAhJdCg9MaXN0QWNjZXB0YW5jZXMSIS5oZWFydGgudjEuTGlzdEFjY2VwdGFuY2VzUmVxdWVzdBoiLmhlYXJ0aC52MS5MaXN0QWNjZXB0YW5jZXNSZXNwb25zZSIDkAIBYgZwcm90bzM", [file_hearth_v1_findings, file_hearth_v1_functions]);
 
 /**
  * @generated from message hearth.v1.AnalyzeProfileRequest
@@ -473,6 +473,14 @@ export type CompareProfilesRequest = Message<"hearth.v1.CompareProfilesRequest">
    * @generated from field: bool is_other_code = 6;
    */
   isOtherCode: boolean;
+
+  /**
+   * Scales the level of A to as many instances as B has. Two versions that ran side by side are
+   * always compared in this way.
+   *
+   * @generated from field: bool is_against_peers = 7;
+   */
+  isAgainstPeers: boolean;
 };
 
 /**
@@ -639,6 +647,13 @@ export type Difference = Message<"hearth.v1.Difference"> & {
    * @generated from field: hearth.v1.Hotspot hotspot = 5;
    */
   hotspot?: Hotspot | undefined;
+
+  /**
+   * True if A was scaled to as many instances as B has.
+   *
+   * @generated from field: bool is_against_peers = 6;
+   */
+  isAgainstPeers: boolean;
 };
 
 /**
@@ -730,11 +745,11 @@ export type Hotspot = Message<"hearth.v1.Hotspot"> & {
   b: number;
 
   /**
-   * A function further up that holds more of the difference, if there is one.
+   * Up to two functions further up through which most of it passes, the outermost first.
    *
-   * @generated from field: string reached_from = 7;
+   * @generated from field: repeated string callers = 8;
    */
-  reachedFrom: string;
+  callers: string[];
 };
 
 /**
@@ -759,7 +774,7 @@ export type ExplainPeakRequest = Message<"hearth.v1.ExplainPeakRequest"> & {
   labelSelector: string;
 
   /**
-   * The baseline is taken from this range.
+   * The baseline is taken from this range, unless the request names one.
    *
    * @generated from field: int64 start = 3;
    */
@@ -782,6 +797,20 @@ export type ExplainPeakRequest = Message<"hearth.v1.ExplainPeakRequest"> & {
    * @generated from field: int64 window_end = 6;
    */
   windowEnd: bigint;
+
+  /**
+   * The time to compare the window with, instead of one that the server chooses. It may lie outside
+   * the range. The difference is then explained however small it is. Instances that did not run yet
+   * are compared with their peers during the window.
+   *
+   * @generated from field: int64 baseline_start = 7;
+   */
+  baselineStart: bigint;
+
+  /**
+   * @generated from field: int64 baseline_end = 8;
+   */
+  baselineEnd: bigint;
 };
 
 /**
@@ -796,14 +825,26 @@ export const ExplainPeakRequestSchema: GenMessage<ExplainPeakRequest> = /*@__PUR
  */
 export type ExplainPeakResponse = Message<"hearth.v1.ExplainPeakResponse"> & {
   /**
-   * The explanation in plain English. Function names are enclosed in backticks.
+   * One of:
+   * - "explained": all fields are set.
+   * - "usual": the peak is within the usual variation.
+   * - "instances_changed": a gauge's mean has moved because instances have come or gone.
+   * - "no_samples": the window has no samples.
+   * - "no_baseline": the range has no time to compare with.
    *
-   * @generated from field: string summary = 1;
+   * @generated from field: string outcome = 7;
    */
-  summary: string;
+  outcome: string;
 
   /**
-   * The baseline and the peak. Both are unset if the range has no time to compare with.
+   * Unset for "no_samples" and "no_baseline".
+   *
+   * @generated from field: hearth.v1.ChangeExplanation explanation = 8;
+   */
+  explanation?: ChangeExplanation | undefined;
+
+  /**
+   * The baseline and the peak. Both are unset for "no_baseline".
    *
    * @generated from field: hearth.v1.MeasuredPeriod a = 2;
    */
@@ -815,19 +856,24 @@ export type ExplainPeakResponse = Message<"hearth.v1.ExplainPeakResponse"> & {
   b?: MeasuredPeriod | undefined;
 
   /**
-   * At most one label of processes and one of samples. Empty if no value stands out.
-   *
-   * @generated from field: repeated hearth.v1.LabelChange labels = 4;
-   */
-  labels: LabelChange[];
-
-  /**
-   * Covers only the processes that `labels` names, and the samples that have its sample label.
-   * Unset if the peak is within the usual variation.
+   * The next three fields are set only for "explained". The difference covers the processes that
+   * stand out, and the samples that have the sample label that stands out.
    *
    * @generated from field: hearth.v1.Difference difference = 5;
    */
   difference?: Difference | undefined;
+
+  /**
+   * `CompareProfiles` returns the same difference for these, given its `is_against_peers`.
+   *
+   * @generated from field: hearth.v1.ComparedSelection selection_a = 9;
+   */
+  selectionA?: ComparedSelection | undefined;
+
+  /**
+   * @generated from field: hearth.v1.ComparedSelection selection_b = 10;
+   */
+  selectionB?: ComparedSelection | undefined;
 
   /**
    * Absent if the result is exact.
@@ -843,51 +889,6 @@ export type ExplainPeakResponse = Message<"hearth.v1.ExplainPeakResponse"> & {
  */
 export const ExplainPeakResponseSchema: GenMessage<ExplainPeakResponse> = /*@__PURE__*/
   messageDesc(file_hearth_v1_analysis, 15);
-
-/**
- * @generated from message hearth.v1.LabelChange
- */
-export type LabelChange = Message<"hearth.v1.LabelChange"> & {
-  /**
-   * @generated from field: string name = 1;
-   */
-  name: string;
-
-  /**
-   * One to three values.
-   *
-   * @generated from field: repeated string values = 2;
-   */
-  values: string[];
-
-  /**
-   * Their part of the difference of the levels.
-   *
-   * @generated from field: double change = 3;
-   */
-  change: number;
-
-  /**
-   * True for a label that differs within a profile, such as `endpoint`.
-   *
-   * @generated from field: bool is_sample_label = 4;
-   */
-  isSampleLabel: boolean;
-
-  /**
-   * True if the baseline lacks these values. A new instance's heap is compared with all others.
-   *
-   * @generated from field: bool is_new = 5;
-   */
-  isNew: boolean;
-};
-
-/**
- * Describes the message hearth.v1.LabelChange.
- * Use `create(LabelChangeSchema)` to create a new message.
- */
-export const LabelChangeSchema: GenMessage<LabelChange> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 16);
 
 /**
  * @generated from message hearth.v1.ComparedSide
@@ -931,7 +932,7 @@ export type ComparedSide = Message<"hearth.v1.ComparedSide"> & {
  * Use `create(ComparedSideSchema)` to create a new message.
  */
 export const ComparedSideSchema: GenMessage<ComparedSide> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 17);
+  messageDesc(file_hearth_v1_analysis, 16);
 
 /**
  * Multiply a value of B by one of these factors to compare it with a value of A.
@@ -966,7 +967,7 @@ export type ComparisonScales = Message<"hearth.v1.ComparisonScales"> & {
  * Use `create(ComparisonScalesSchema)` to create a new message.
  */
 export const ComparisonScalesSchema: GenMessage<ComparisonScales> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 18);
+  messageDesc(file_hearth_v1_analysis, 17);
 
 /**
  * @generated from message hearth.v1.ComparedFunction
@@ -1034,7 +1035,7 @@ export type ComparedFunction = Message<"hearth.v1.ComparedFunction"> & {
  * Use `create(ComparedFunctionSchema)` to create a new message.
  */
 export const ComparedFunctionSchema: GenMessage<ComparedFunction> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 19);
+  messageDesc(file_hearth_v1_analysis, 18);
 
 /**
  * @generated from message hearth.v1.ComparedCallPair
@@ -1097,7 +1098,7 @@ export type ComparedCallPair = Message<"hearth.v1.ComparedCallPair"> & {
  * Use `create(ComparedCallPairSchema)` to create a new message.
  */
 export const ComparedCallPairSchema: GenMessage<ComparedCallPair> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 20);
+  messageDesc(file_hearth_v1_analysis, 19);
 
 /**
  * @generated from message hearth.v1.GetLabelTotalsRequest
@@ -1138,7 +1139,7 @@ export type GetLabelTotalsRequest = Message<"hearth.v1.GetLabelTotalsRequest"> &
  * Use `create(GetLabelTotalsRequestSchema)` to create a new message.
  */
 export const GetLabelTotalsRequestSchema: GenMessage<GetLabelTotalsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 21);
+  messageDesc(file_hearth_v1_analysis, 20);
 
 /**
  * @generated from message hearth.v1.GetLabelTotalsResponse
@@ -1186,7 +1187,7 @@ export type GetLabelTotalsResponse = Message<"hearth.v1.GetLabelTotalsResponse">
  * Use `create(GetLabelTotalsResponseSchema)` to create a new message.
  */
 export const GetLabelTotalsResponseSchema: GenMessage<GetLabelTotalsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 22);
+  messageDesc(file_hearth_v1_analysis, 21);
 
 /**
  * @generated from message hearth.v1.ProfileTypeUsage
@@ -1235,7 +1236,7 @@ export type ProfileTypeUsage = Message<"hearth.v1.ProfileTypeUsage"> & {
  * Use `create(ProfileTypeUsageSchema)` to create a new message.
  */
 export const ProfileTypeUsageSchema: GenMessage<ProfileTypeUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 23);
+  messageDesc(file_hearth_v1_analysis, 22);
 
 /**
  * @generated from message hearth.v1.LabelTotals
@@ -1266,7 +1267,7 @@ export type LabelTotals = Message<"hearth.v1.LabelTotals"> & {
  * Use `create(LabelTotalsSchema)` to create a new message.
  */
 export const LabelTotalsSchema: GenMessage<LabelTotals> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 24);
+  messageDesc(file_hearth_v1_analysis, 23);
 
 /**
  * @generated from message hearth.v1.LabelValueTotal
@@ -1307,7 +1308,7 @@ export type LabelValueTotal = Message<"hearth.v1.LabelValueTotal"> & {
  * Use `create(LabelValueTotalSchema)` to create a new message.
  */
 export const LabelValueTotalSchema: GenMessage<LabelValueTotal> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 25);
+  messageDesc(file_hearth_v1_analysis, 24);
 
 /**
  * @generated from message hearth.v1.GetGroupTotalsRequest
@@ -1362,7 +1363,7 @@ export type GetGroupTotalsRequest = Message<"hearth.v1.GetGroupTotalsRequest"> &
  * Use `create(GetGroupTotalsRequestSchema)` to create a new message.
  */
 export const GetGroupTotalsRequestSchema: GenMessage<GetGroupTotalsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 26);
+  messageDesc(file_hearth_v1_analysis, 25);
 
 /**
  * @generated from message hearth.v1.GetGroupTotalsResponse
@@ -1396,7 +1397,7 @@ export type GetGroupTotalsResponse = Message<"hearth.v1.GetGroupTotalsResponse">
  * Use `create(GetGroupTotalsResponseSchema)` to create a new message.
  */
 export const GetGroupTotalsResponseSchema: GenMessage<GetGroupTotalsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 27);
+  messageDesc(file_hearth_v1_analysis, 26);
 
 /**
  * @generated from message hearth.v1.GroupTotal
@@ -1422,7 +1423,7 @@ export type GroupTotal = Message<"hearth.v1.GroupTotal"> & {
  * Use `create(GroupTotalSchema)` to create a new message.
  */
 export const GroupTotalSchema: GenMessage<GroupTotal> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 28);
+  messageDesc(file_hearth_v1_analysis, 27);
 
 /**
  * @generated from message hearth.v1.ListChangesRequest
@@ -1496,7 +1497,7 @@ export type ListChangesRequest = Message<"hearth.v1.ListChangesRequest"> & {
  * Use `create(ListChangesRequestSchema)` to create a new message.
  */
 export const ListChangesRequestSchema: GenMessage<ListChangesRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 29);
+  messageDesc(file_hearth_v1_analysis, 28);
 
 /**
  * @generated from message hearth.v1.ListChangesResponse
@@ -1554,7 +1555,7 @@ export type ListChangesResponse = Message<"hearth.v1.ListChangesResponse"> & {
  * Use `create(ListChangesResponseSchema)` to create a new message.
  */
 export const ListChangesResponseSchema: GenMessage<ListChangesResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 30);
+  messageDesc(file_hearth_v1_analysis, 29);
 
 /**
  * @generated from message hearth.v1.ListOutliersRequest
@@ -1583,7 +1584,7 @@ export type ListOutliersRequest = Message<"hearth.v1.ListOutliersRequest"> & {
  * Use `create(ListOutliersRequestSchema)` to create a new message.
  */
 export const ListOutliersRequestSchema: GenMessage<ListOutliersRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 31);
+  messageDesc(file_hearth_v1_analysis, 30);
 
 /**
  * @generated from message hearth.v1.ListOutliersResponse
@@ -1610,7 +1611,7 @@ export type ListOutliersResponse = Message<"hearth.v1.ListOutliersResponse"> & {
  * Use `create(ListOutliersResponseSchema)` to create a new message.
  */
 export const ListOutliersResponseSchema: GenMessage<ListOutliersResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 32);
+  messageDesc(file_hearth_v1_analysis, 31);
 
 /**
  * @generated from message hearth.v1.Outlier
@@ -1675,7 +1676,7 @@ export type Outlier = Message<"hearth.v1.Outlier"> & {
  * Use `create(OutlierSchema)` to create a new message.
  */
 export const OutlierSchema: GenMessage<Outlier> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 33);
+  messageDesc(file_hearth_v1_analysis, 32);
 
 /**
  * @generated from message hearth.v1.ReplacedEbpf
@@ -1699,7 +1700,7 @@ export type ReplacedEbpf = Message<"hearth.v1.ReplacedEbpf"> & {
  * Use `create(ReplacedEbpfSchema)` to create a new message.
  */
 export const ReplacedEbpfSchema: GenMessage<ReplacedEbpf> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 34);
+  messageDesc(file_hearth_v1_analysis, 33);
 
 /**
  * @generated from message hearth.v1.ServiceChanges
@@ -1815,7 +1816,7 @@ export type ServiceChanges = Message<"hearth.v1.ServiceChanges"> & {
  * Use `create(ServiceChangesSchema)` to create a new message.
  */
 export const ServiceChangesSchema: GenMessage<ServiceChanges> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 35);
+  messageDesc(file_hearth_v1_analysis, 34);
 
 /**
  * @generated from message hearth.v1.ChangeEvent
@@ -1890,7 +1891,7 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
  * Use `create(ChangeEventSchema)` to create a new message.
  */
 export const ChangeEventSchema: GenMessage<ChangeEvent> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 36);
+  messageDesc(file_hearth_v1_analysis, 35);
 
 /**
  * @generated from message hearth.v1.MeasuredPeriod
@@ -1917,7 +1918,7 @@ export type MeasuredPeriod = Message<"hearth.v1.MeasuredPeriod"> & {
  * Use `create(MeasuredPeriodSchema)` to create a new message.
  */
 export const MeasuredPeriodSchema: GenMessage<MeasuredPeriod> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 37);
+  messageDesc(file_hearth_v1_analysis, 36);
 
 /**
  * Tells which code uses a resource, and how that has changed. Query frontends serve this API under

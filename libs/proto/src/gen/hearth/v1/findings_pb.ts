@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/findings.proto.
  */
 export const file_hearth_v1_findings: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvZmluZGluZ3MucHJvdG8SCWhlYXJ0aC52MSKWBQoHRmluZGluZxIPCgd2ZXJkaWN0GAEgASgJEg8KB3N1bW1hcnkYAiABKAkSDQoFZmFjdHMYFyABKAkSDgoGY2hhbmdlGAMgASgBEhIKCmNoYW5nZV9sb3cYBCABKAESEwoLY2hhbmdlX2hpZ2gYBSABKAESEwoLbG9hZF9jaGFuZ2UYBiABKAESIAoGY2F1c2VzGAcgAygLMhAuaGVhcnRoLnYxLkNhdXNlEhQKDHJlbGF0ZWRfbmFtZRgIIAEoCRIfChdzbWFsbGVzdF92aXNpYmxlX2NoYW5nZRgJIAEoARIqCiJzbWFsbGVzdF92aXNpYmxlX2NoYW5nZV9pbl9sYXJnZXN0GAogASgBEhcKD2lzX3NpZGVfYnlfc2lkZRgLIAEoCBInCgFhGAwgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYDSABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SEgoKaXNfc2FtcGxlZBgOIAEoCBITCgtjb21taXRzX3VybBgPIAEoCRIpCgphY2NlcHRhbmNlGBAgASgLMhUuaGVhcnRoLnYxLkFjY2VwdGFuY2USFAoHdmVyc2lvbhgRIAEoCUgAiAEBEh4KFm90aGVyX3Byb2ZpbGVfdHlwZV9pZHMYEiADKAkSHwoFZHJpZnQYEyABKAsyEC5oZWFydGgudjEuRHJpZnQSIwoJYWxsb2NhdG9yGBQgASgLMhAuaGVhcnRoLnYxLkNhdXNlEhAKCHdvcmtsb2FkGBUgASgJEhsKDm1heV9iZV90cmFmZmljGBYgASgISAGIAQFCCgoIX3ZlcnNpb25CEQoPX21heV9iZV90cmFmZmljIkYKBURyaWZ0EhUKDXNpbmNlX3ZlcnNpb24YASABKAkSDwoHdmVyc2lvbhgCIAEoCRIVCg1yZWxlYXNlX2NvdW50GAMgASgNIkcKEUNvbXBhcmVkU2VsZWN0aW9uEhYKDmxhYmVsX3NlbGVjdG9yGAEgASgJEg0KBXN0YXJ0GAIgASgDEgsKA2VuZBgDIAEoAyLrAQoFQ2F1c2USFQoNZnVuY3Rpb25fbmFtZRgBIAEoCRIOCgZjYWxsZWUYAiABKAkSDAoEZmlsZRgDIAEoCRIMCgRsaW5lGAQgASgNEg4KBmNoYW5nZRgFIAEoARISCgpjaGFuZ2VfbG93GAYgASgBEhMKC2NoYW5nZV9oaWdoGAcgASgBEisKDHJlYWNoZWRfZnJvbRgIIAEoCzIVLmhlYXJ0aC52MS5Tb3VyY2VMaW5lEiMKB2xpYnJhcnkYCSABKAsyEi5oZWFydGgudjEuTGlicmFyeRIUCgxpc19jb2xsZWN0b3IYCiABKAgiPwoKU291cmNlTGluZRIVCg1mdW5jdGlvbl9uYW1lGAEgASgJEgwKBGZpbGUYAiABKAkSDAoEbGluZRgDIAEoDSJBCgdMaWJyYXJ5EgwKBG5hbWUYASABKAkSEwoLb2xkX3ZlcnNpb24YAiABKAkSEwoLbmV3X3ZlcnNpb24YAyABKAkieQoHUmVsZWFzZRINCgVsYWJlbBgBIAEoCRIPCgd2ZXJzaW9uGAIgASgJEhgKEHByZXZpb3VzX3ZlcnNpb24YAyABKAkSDwoHdGltZV9tcxgEIAEoARIjCgdmaW5kaW5nGAUgASgLMhIuaGVhcnRoLnYxLkZpbmRpbmciFQoTTGlzdEZpbmRpbmdzUmVxdWVzdCJDChRMaXN0RmluZGluZ3NSZXNwb25zZRIrCghmaW5kaW5ncxgBIAMoCzIZLmhlYXJ0aC52MS5TZXJ2aWNlRmluZGluZyKqAQoOU2VydmljZUZpbmRpbmcSFAoMc2VydmljZV9uYW1lGAEgASgJEhcKD3Byb2ZpbGVfdHlwZV9pZBgCIAEoCRIPCgd0aW1lX21zGAMgASgBEiMKB3JlbGVhc2UYBCABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIjCgdmaW5kaW5nGAUgASgLMhIuaGVhcnRoLnYxLkZpbmRpbmcSDgoGZW5kX21zGAYgASgBIkYKFlJlZnJlc2hGaW5kaW5nc1JlcXVlc3QSGAoQcHJvZmlsZV90eXBlX2lkcxgBIAMoCRISCgptYXhfYWdlX21zGAIgASgNImIKF1JlZnJlc2hGaW5kaW5nc1Jlc3BvbnNlEhgKEGNvbXBsZXRlZF9jaGVja3MYASABKA0SFgoOcGVuZGluZ19jaGVja3MYAiABKA0SFQoNZmFpbGVkX2NoZWNrcxgDIAEoDSJrCgpBY2NlcHRhbmNlEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIPCgd2ZXJzaW9uGAIgASgJEgwKBG5vdGUYAyABKAkSEwoLYWNjZXB0ZWRfYnkYBCABKAkSEwoLYWNjZXB0ZWRfbXMYBSABKAEiSwoUQWNjZXB0UmVsZWFzZVJlcXVlc3QSFAoMc2VydmljZV9uYW1lGAEgASgJEg8KB3ZlcnNpb24YAiABKAkSDAoEbm90ZRgDIAEoCSJCChVBY2NlcHRSZWxlYXNlUmVzcG9uc2USKQoKYWNjZXB0YW5jZRgBIAEoCzIVLmhlYXJ0aC52MS5BY2NlcHRhbmNlIj4KFVVuZG9BY2NlcHRhbmNlUmVxdWVzdBIUCgxzZXJ2aWNlX25hbWUYASABKAkSDwoHdmVyc2lvbhgCIAEoCSIuChZVbmRvQWNjZXB0YW5jZVJlc3BvbnNlEhQKDHdhc19hY2NlcHRlZBgBIAEoCCIYChZMaXN0QWNjZXB0YW5jZXNSZXF1ZXN0IkUKF0xpc3RBY2NlcHRhbmNlc1Jlc3BvbnNlEioKC2FjY2VwdGFuY2VzGAEgAygLMhUuaGVhcnRoLnYxLkFjY2VwdGFuY2UieAoNUmVjZW50UmVsZWFzZRIjCgdyZWxlYXNlGAEgASgLMhIuaGVhcnRoLnYxLlJlbGVhc2USFwoPcHJvZmlsZV90eXBlX2lkGAIgASgJEikKCmFjY2VwdGFuY2UYAyABKAsyFS5oZWFydGgudjEuQWNjZXB0YW5jZWIGcHJvdG8z");
+  fileDesc("ChhoZWFydGgvdjEvZmluZGluZ3MucHJvdG8SCWhlYXJ0aC52MSLpBQoHRmluZGluZxIPCgd2ZXJkaWN0GAEgASgJEg8KB3N1bW1hcnkYAiABKAkSEAoIaGVhZGxpbmUYGCABKAkSDgoGZGV0YWlsGBkgASgJEjEKC2V4cGxhbmF0aW9uGBogASgLMhwuaGVhcnRoLnYxLkNoYW5nZUV4cGxhbmF0aW9uEg4KBmNoYW5nZRgDIAEoARISCgpjaGFuZ2VfbG93GAQgASgBEhMKC2NoYW5nZV9oaWdoGAUgASgBEhMKC2xvYWRfY2hhbmdlGAYgASgBEiAKBmNhdXNlcxgHIAMoCzIQLmhlYXJ0aC52MS5DYXVzZRIUCgxyZWxhdGVkX25hbWUYCCABKAkSHwoXc21hbGxlc3RfdmlzaWJsZV9jaGFuZ2UYCSABKAESKgoic21hbGxlc3RfdmlzaWJsZV9jaGFuZ2VfaW5fbGFyZ2VzdBgKIAEoARIXCg9pc19zaWRlX2J5X3NpZGUYCyABKAgSJwoBYRgMIAEoCzIcLmhlYXJ0aC52MS5Db21wYXJlZFNlbGVjdGlvbhInCgFiGA0gASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEhIKCmlzX3NhbXBsZWQYDiABKAgSEwoLY29tbWl0c191cmwYDyABKAkSKQoKYWNjZXB0YW5jZRgQIAEoCzIVLmhlYXJ0aC52MS5BY2NlcHRhbmNlEhQKB3ZlcnNpb24YESABKAlIAIgBARIeChZvdGhlcl9wcm9maWxlX3R5cGVfaWRzGBIgAygJEh8KBWRyaWZ0GBMgASgLMhAuaGVhcnRoLnYxLkRyaWZ0EiMKCWFsbG9jYXRvchgUIAEoCzIQLmhlYXJ0aC52MS5DYXVzZRIQCgh3b3JrbG9hZBgVIAEoCRIbCg5tYXlfYmVfdHJhZmZpYxgWIAEoCEgBiAEBQgoKCF92ZXJzaW9uQhEKD19tYXlfYmVfdHJhZmZpY0oECBcQGFIFZmFjdHMisAEKEUNoYW5nZUV4cGxhbmF0aW9uEicKBmFtb3VudBgBIAEoCzIXLmhlYXJ0aC52MS5DaGFuZ2VBbW91bnQSJQoFcGxhY2UYAiABKAsyFi5oZWFydGgudjEuQ2hhbmdlUGxhY2USJgoJY2FsbF9wYXRoGAMgASgLMhMuaGVhcnRoLnYxLkNhbGxQYXRoEiMKBGxpbmUYBCABKAsyFS5oZWFydGgudjEuU291cmNlTGluZSJyCgxDaGFuZ2VBbW91bnQSFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEgkKAWEYAiABKAESCQoBYhgDIAEoARIZChFsZXZlbHNfYXJlX3RvdGFscxgEIAEoCBIYChBpc19hZ2FpbnN0X3BlZXJzGAUgASgIIk0KC0NoYW5nZVBsYWNlEhYKDmxhYmVsX3NlbGVjdG9yGAEgASgJEiYKBmxhYmVscxgCIAMoCzIWLmhlYXJ0aC52MS5MYWJlbENoYW5nZSJkCgtMYWJlbENoYW5nZRIMCgRuYW1lGAEgASgJEg4KBnZhbHVlcxgCIAMoCRIOCgZjaGFuZ2UYAyABKAESFwoPaXNfc2FtcGxlX2xhYmVsGAQgASgIEg4KBmlzX25ldxgFIAEoCCJLCghDYWxsUGF0aBIOCgZmcmFtZXMYASADKAkSEwoGY2hhbmdlGAIgASgBSACIAQESDwoHaXNfZXZlbhgDIAEoCEIJCgdfY2hhbmdlIkYKBURyaWZ0EhUKDXNpbmNlX3ZlcnNpb24YASABKAkSDwoHdmVyc2lvbhgCIAEoCRIVCg1yZWxlYXNlX2NvdW50GAMgASgNIkcKEUNvbXBhcmVkU2VsZWN0aW9uEhYKDmxhYmVsX3NlbGVjdG9yGAEgASgJEg0KBXN0YXJ0GAIgASgDEgsKA2VuZBgDIAEoAyLrAQoFQ2F1c2USFQoNZnVuY3Rpb25fbmFtZRgBIAEoCRIOCgZjYWxsZWUYAiABKAkSDAoEZmlsZRgDIAEoCRIMCgRsaW5lGAQgASgNEg4KBmNoYW5nZRgFIAEoARISCgpjaGFuZ2VfbG93GAYgASgBEhMKC2NoYW5nZV9oaWdoGAcgASgBEisKDHJlYWNoZWRfZnJvbRgIIAEoCzIVLmhlYXJ0aC52MS5Tb3VyY2VMaW5lEiMKB2xpYnJhcnkYCSABKAsyEi5oZWFydGgudjEuTGlicmFyeRIUCgxpc19jb2xsZWN0b3IYCiABKAgiPwoKU291cmNlTGluZRIVCg1mdW5jdGlvbl9uYW1lGAEgASgJEgwKBGZpbGUYAiABKAkSDAoEbGluZRgDIAEoDSJBCgdMaWJyYXJ5EgwKBG5hbWUYASABKAkSEwoLb2xkX3ZlcnNpb24YAiABKAkSEwoLbmV3X3ZlcnNpb24YAyABKAkieQoHUmVsZWFzZRINCgVsYWJlbBgBIAEoCRIPCgd2ZXJzaW9uGAIgASgJEhgKEHByZXZpb3VzX3ZlcnNpb24YAyABKAkSDwoHdGltZV9tcxgEIAEoARIjCgdmaW5kaW5nGAUgASgLMhIuaGVhcnRoLnYxLkZpbmRpbmciFQoTTGlzdEZpbmRpbmdzUmVxdWVzdCJDChRMaXN0RmluZGluZ3NSZXNwb25zZRIrCghmaW5kaW5ncxgBIAMoCzIZLmhlYXJ0aC52MS5TZXJ2aWNlRmluZGluZyKqAQoOU2VydmljZUZpbmRpbmcSFAoMc2VydmljZV9uYW1lGAEgASgJEhcKD3Byb2ZpbGVfdHlwZV9pZBgCIAEoCRIPCgd0aW1lX21zGAMgASgBEiMKB3JlbGVhc2UYBCABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIjCgdmaW5kaW5nGAUgASgLMhIuaGVhcnRoLnYxLkZpbmRpbmcSDgoGZW5kX21zGAYgASgBIkYKFlJlZnJlc2hGaW5kaW5nc1JlcXVlc3QSGAoQcHJvZmlsZV90eXBlX2lkcxgBIAMoCRISCgptYXhfYWdlX21zGAIgASgNImIKF1JlZnJlc2hGaW5kaW5nc1Jlc3BvbnNlEhgKEGNvbXBsZXRlZF9jaGVja3MYASABKA0SFgoOcGVuZGluZ19jaGVja3MYAiABKA0SFQoNZmFpbGVkX2NoZWNrcxgDIAEoDSJrCgpBY2NlcHRhbmNlEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRIPCgd2ZXJzaW9uGAIgASgJEgwKBG5vdGUYAyABKAkSEwoLYWNjZXB0ZWRfYnkYBCABKAkSEwoLYWNjZXB0ZWRfbXMYBSABKAEiSwoUQWNjZXB0UmVsZWFzZVJlcXVlc3QSFAoMc2VydmljZV9uYW1lGAEgASgJEg8KB3ZlcnNpb24YAiABKAkSDAoEbm90ZRgDIAEoCSJCChVBY2NlcHRSZWxlYXNlUmVzcG9uc2USKQoKYWNjZXB0YW5jZRgBIAEoCzIVLmhlYXJ0aC52MS5BY2NlcHRhbmNlIj4KFVVuZG9BY2NlcHRhbmNlUmVxdWVzdBIUCgxzZXJ2aWNlX25hbWUYASABKAkSDwoHdmVyc2lvbhgCIAEoCSIuChZVbmRvQWNjZXB0YW5jZVJlc3BvbnNlEhQKDHdhc19hY2NlcHRlZBgBIAEoCCIYChZMaXN0QWNjZXB0YW5jZXNSZXF1ZXN0IkUKF0xpc3RBY2NlcHRhbmNlc1Jlc3BvbnNlEioKC2FjY2VwdGFuY2VzGAEgAygLMhUuaGVhcnRoLnYxLkFjY2VwdGFuY2UieAoNUmVjZW50UmVsZWFzZRIjCgdyZWxlYXNlGAEgASgLMhIuaGVhcnRoLnYxLlJlbGVhc2USFwoPcHJvZmlsZV90eXBlX2lkGAIgASgJEikKCmFjY2VwdGFuY2UYAyABKAsyFS5oZWFydGgudjEuQWNjZXB0YW5jZWIGcHJvdG8z");
 
 /**
  * The result of comparing two sets of profiles per function, with the load taken out. See
@@ -25,10 +25,10 @@ export type Finding = Message<"hearth.v1.Finding"> & {
    * - "leak": the memory that a function holds keeps growing.
    * - "faster": the same work costs less, and `causes` says where.
    * - "unchanged": no function clearly changed, or cost has only moved between functions.
-   * - "uniform": the total changed evenly across the code, as it does with a change in traffic.
+   * - "uniform": the code and the instances changed in proportion, as they do with the traffic.
    * - "changed": the amounts differ, but the code is not blamed. One part of the program may run
    *   more often, a heap may be larger without growing, or both sides may run the same version.
-   * - "unclear": the profiles cannot tell, and `summary` says why.
+   * - "unclear": the profiles cannot tell, and `headline` says why.
    * - "too_early": there are not enough profiles yet.
    *
    * @generated from field: string verdict = 1;
@@ -36,20 +36,32 @@ export type Finding = Message<"hearth.v1.Finding"> & {
   verdict: string;
 
   /**
-   * The facts, and then the evaluation of the code, in plain English. Function names are enclosed
-   * in backticks. `CompareProfiles` evaluates it only if the sides run different versions.
+   * The whole finding as one text, for scripts: the amounts, the function, `headline` and `detail`.
    *
    * @generated from field: string summary = 2;
    */
   summary: string;
 
   /**
-   * The start of `summary`: both amounts, their difference, and the functions that make it up. It
-   * is empty if no two sides were compared.
+   * The verdict in one sentence, and the sentences that support it. Function names are enclosed in
+   * backticks. `CompareProfiles` evaluates the code only if the sides run different versions, and
+   * otherwise leaves both empty.
    *
-   * @generated from field: string facts = 23;
+   * @generated from field: string headline = 24;
    */
-  facts: string;
+  headline: string;
+
+  /**
+   * @generated from field: string detail = 25;
+   */
+  detail: string;
+
+  /**
+   * The measured difference. It is set whenever samples were compared, whatever the verdict.
+   *
+   * @generated from field: hearth.v1.ChangeExplanation explanation = 26;
+   */
+  explanation?: ChangeExplanation | undefined;
 
   /**
    * The headline number: the change in cost for the same work, as a fraction of the old total. For
@@ -203,6 +215,192 @@ export const FindingSchema: GenMessage<Finding> = /*@__PURE__*/
   messageDesc(file_hearth_v1_findings, 0);
 
 /**
+ * Explains how side B differs from side A in four fields: how much, where, the call path, and the
+ * line. All amounts are levels.
+ *
+ * @generated from message hearth.v1.ChangeExplanation
+ */
+export type ChangeExplanation = Message<"hearth.v1.ChangeExplanation"> & {
+  /**
+   * @generated from field: hearth.v1.ChangeAmount amount = 1;
+   */
+  amount?: ChangeAmount | undefined;
+
+  /**
+   * @generated from field: hearth.v1.ChangePlace place = 2;
+   */
+  place?: ChangePlace | undefined;
+
+  /**
+   * Unset if no samples were read.
+   *
+   * @generated from field: hearth.v1.CallPath call_path = 3;
+   */
+  callPath?: CallPath | undefined;
+
+  /**
+   * The function to look at, which is one of the frames of `call_path`. Unset if none stands out.
+   *
+   * @generated from field: hearth.v1.SourceLine line = 4;
+   */
+  line?: SourceLine | undefined;
+};
+
+/**
+ * Describes the message hearth.v1.ChangeExplanation.
+ * Use `create(ChangeExplanationSchema)` to create a new message.
+ */
+export const ChangeExplanationSchema: GenMessage<ChangeExplanation> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 1);
+
+/**
+ * @generated from message hearth.v1.ChangeAmount
+ */
+export type ChangeAmount = Message<"hearth.v1.ChangeAmount"> & {
+  /**
+   * @generated from field: string profile_type_id = 1;
+   */
+  profileTypeId: string;
+
+  /**
+   * @generated from field: double a = 2;
+   */
+  a: number;
+
+  /**
+   * @generated from field: double b = 3;
+   */
+  b: number;
+
+  /**
+   * True if a side is a span or trace. The levels are then not divided by time.
+   *
+   * @generated from field: bool levels_are_totals = 4;
+   */
+  levelsAreTotals: boolean;
+
+  /**
+   * True if A consists of other instances, and is scaled to as many as B has.
+   *
+   * @generated from field: bool is_against_peers = 5;
+   */
+  isAgainstPeers: boolean;
+};
+
+/**
+ * Describes the message hearth.v1.ChangeAmount.
+ * Use `create(ChangeAmountSchema)` to create a new message.
+ */
+export const ChangeAmountSchema: GenMessage<ChangeAmount> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 2);
+
+/**
+ * @generated from message hearth.v1.ChangePlace
+ */
+export type ChangePlace = Message<"hearth.v1.ChangePlace"> & {
+  /**
+   * The profiles that the question was about.
+   *
+   * @generated from field: string label_selector = 1;
+   */
+  labelSelector: string;
+
+  /**
+   * The values that stand out among them: at most one label of processes and one of samples. Only
+   * the explanation of a peak looks for them.
+   *
+   * @generated from field: repeated hearth.v1.LabelChange labels = 2;
+   */
+  labels: LabelChange[];
+};
+
+/**
+ * Describes the message hearth.v1.ChangePlace.
+ * Use `create(ChangePlaceSchema)` to create a new message.
+ */
+export const ChangePlaceSchema: GenMessage<ChangePlace> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 3);
+
+/**
+ * @generated from message hearth.v1.LabelChange
+ */
+export type LabelChange = Message<"hearth.v1.LabelChange"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * One to three values.
+   *
+   * @generated from field: repeated string values = 2;
+   */
+  values: string[];
+
+  /**
+   * Their part of the difference of the levels.
+   *
+   * @generated from field: double change = 3;
+   */
+  change: number;
+
+  /**
+   * True for a label that differs within a profile, such as `endpoint`.
+   *
+   * @generated from field: bool is_sample_label = 4;
+   */
+  isSampleLabel: boolean;
+
+  /**
+   * True if the baseline lacks these values.
+   *
+   * @generated from field: bool is_new = 5;
+   */
+  isNew: boolean;
+};
+
+/**
+ * Describes the message hearth.v1.LabelChange.
+ * Use `create(LabelChangeSchema)` to create a new message.
+ */
+export const LabelChangeSchema: GenMessage<LabelChange> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 4);
+
+/**
+ * @generated from message hearth.v1.CallPath
+ */
+export type CallPath = Message<"hearth.v1.CallPath"> & {
+  /**
+   * Up to four function names, the outermost first. Calls between them may be left out. The list
+   * is empty if no function stands out.
+   *
+   * @generated from field: repeated string frames = 1;
+   */
+  frames: string[];
+
+  /**
+   * The part of the difference that lies under the function of `ChangeExplanation.line`, if known.
+   *
+   * @generated from field: optional double change = 2;
+   */
+  change?: number | undefined;
+
+  /**
+   * True if the code was measured to have changed in proportion to the total.
+   *
+   * @generated from field: bool is_even = 3;
+   */
+  isEven: boolean;
+};
+
+/**
+ * Describes the message hearth.v1.CallPath.
+ * Use `create(CallPathSchema)` to create a new message.
+ */
+export const CallPathSchema: GenMessage<CallPath> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_findings, 5);
+
+/**
  * @generated from message hearth.v1.Drift
  */
 export type Drift = Message<"hearth.v1.Drift"> & {
@@ -231,7 +429,7 @@ export type Drift = Message<"hearth.v1.Drift"> & {
  * Use `create(DriftSchema)` to create a new message.
  */
 export const DriftSchema: GenMessage<Drift> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 1);
+  messageDesc(file_hearth_v1_findings, 6);
 
 /**
  * @generated from message hearth.v1.ComparedSelection
@@ -258,7 +456,7 @@ export type ComparedSelection = Message<"hearth.v1.ComparedSelection"> & {
  * Use `create(ComparedSelectionSchema)` to create a new message.
  */
 export const ComparedSelectionSchema: GenMessage<ComparedSelection> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 2);
+  messageDesc(file_hearth_v1_findings, 7);
 
 /**
  * @generated from message hearth.v1.Cause
@@ -334,7 +532,7 @@ export type Cause = Message<"hearth.v1.Cause"> & {
  * Use `create(CauseSchema)` to create a new message.
  */
 export const CauseSchema: GenMessage<Cause> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 3);
+  messageDesc(file_hearth_v1_findings, 8);
 
 /**
  * @generated from message hearth.v1.SourceLine
@@ -363,7 +561,7 @@ export type SourceLine = Message<"hearth.v1.SourceLine"> & {
  * Use `create(SourceLineSchema)` to create a new message.
  */
 export const SourceLineSchema: GenMessage<SourceLine> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 4);
+  messageDesc(file_hearth_v1_findings, 9);
 
 /**
  * @generated from message hearth.v1.Library
@@ -392,7 +590,7 @@ export type Library = Message<"hearth.v1.Library"> & {
  * Use `create(LibrarySchema)` to create a new message.
  */
 export const LibrarySchema: GenMessage<Library> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 5);
+  messageDesc(file_hearth_v1_findings, 10);
 
 /**
  * @generated from message hearth.v1.Release
@@ -436,7 +634,7 @@ export type Release = Message<"hearth.v1.Release"> & {
  * Use `create(ReleaseSchema)` to create a new message.
  */
 export const ReleaseSchema: GenMessage<Release> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 6);
+  messageDesc(file_hearth_v1_findings, 11);
 
 /**
  * @generated from message hearth.v1.ListFindingsRequest
@@ -449,7 +647,7 @@ export type ListFindingsRequest = Message<"hearth.v1.ListFindingsRequest"> & {
  * Use `create(ListFindingsRequestSchema)` to create a new message.
  */
 export const ListFindingsRequestSchema: GenMessage<ListFindingsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 7);
+  messageDesc(file_hearth_v1_findings, 12);
 
 /**
  * @generated from message hearth.v1.ListFindingsResponse
@@ -468,7 +666,7 @@ export type ListFindingsResponse = Message<"hearth.v1.ListFindingsResponse"> & {
  * Use `create(ListFindingsResponseSchema)` to create a new message.
  */
 export const ListFindingsResponseSchema: GenMessage<ListFindingsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 8);
+  messageDesc(file_hearth_v1_findings, 13);
 
 /**
  * A stored finding with the verdict "slower" or "leak".
@@ -518,7 +716,7 @@ export type ServiceFinding = Message<"hearth.v1.ServiceFinding"> & {
  * Use `create(ServiceFindingSchema)` to create a new message.
  */
 export const ServiceFindingSchema: GenMessage<ServiceFinding> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 9);
+  messageDesc(file_hearth_v1_findings, 14);
 
 /**
  * @generated from message hearth.v1.RefreshFindingsRequest
@@ -546,7 +744,7 @@ export type RefreshFindingsRequest = Message<"hearth.v1.RefreshFindingsRequest">
  * Use `create(RefreshFindingsRequestSchema)` to create a new message.
  */
 export const RefreshFindingsRequestSchema: GenMessage<RefreshFindingsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 10);
+  messageDesc(file_hearth_v1_findings, 15);
 
 /**
  * @generated from message hearth.v1.RefreshFindingsResponse
@@ -577,7 +775,7 @@ export type RefreshFindingsResponse = Message<"hearth.v1.RefreshFindingsResponse
  * Use `create(RefreshFindingsResponseSchema)` to create a new message.
  */
 export const RefreshFindingsResponseSchema: GenMessage<RefreshFindingsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 11);
+  messageDesc(file_hearth_v1_findings, 16);
 
 /**
  * Says that what a release costs is intended. It covers the release's regressions in all profile
@@ -621,7 +819,7 @@ export type Acceptance = Message<"hearth.v1.Acceptance"> & {
  * Use `create(AcceptanceSchema)` to create a new message.
  */
 export const AcceptanceSchema: GenMessage<Acceptance> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 12);
+  messageDesc(file_hearth_v1_findings, 17);
 
 /**
  * @generated from message hearth.v1.AcceptReleaseRequest
@@ -652,7 +850,7 @@ export type AcceptReleaseRequest = Message<"hearth.v1.AcceptReleaseRequest"> & {
  * Use `create(AcceptReleaseRequestSchema)` to create a new message.
  */
 export const AcceptReleaseRequestSchema: GenMessage<AcceptReleaseRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 13);
+  messageDesc(file_hearth_v1_findings, 18);
 
 /**
  * @generated from message hearth.v1.AcceptReleaseResponse
@@ -669,7 +867,7 @@ export type AcceptReleaseResponse = Message<"hearth.v1.AcceptReleaseResponse"> &
  * Use `create(AcceptReleaseResponseSchema)` to create a new message.
  */
 export const AcceptReleaseResponseSchema: GenMessage<AcceptReleaseResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 14);
+  messageDesc(file_hearth_v1_findings, 19);
 
 /**
  * @generated from message hearth.v1.UndoAcceptanceRequest
@@ -691,7 +889,7 @@ export type UndoAcceptanceRequest = Message<"hearth.v1.UndoAcceptanceRequest"> &
  * Use `create(UndoAcceptanceRequestSchema)` to create a new message.
  */
 export const UndoAcceptanceRequestSchema: GenMessage<UndoAcceptanceRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 15);
+  messageDesc(file_hearth_v1_findings, 20);
 
 /**
  * @generated from message hearth.v1.UndoAcceptanceResponse
@@ -710,7 +908,7 @@ export type UndoAcceptanceResponse = Message<"hearth.v1.UndoAcceptanceResponse">
  * Use `create(UndoAcceptanceResponseSchema)` to create a new message.
  */
 export const UndoAcceptanceResponseSchema: GenMessage<UndoAcceptanceResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 16);
+  messageDesc(file_hearth_v1_findings, 21);
 
 /**
  * @generated from message hearth.v1.ListAcceptancesRequest
@@ -723,7 +921,7 @@ export type ListAcceptancesRequest = Message<"hearth.v1.ListAcceptancesRequest">
  * Use `create(ListAcceptancesRequestSchema)` to create a new message.
  */
 export const ListAcceptancesRequestSchema: GenMessage<ListAcceptancesRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 17);
+  messageDesc(file_hearth_v1_findings, 22);
 
 /**
  * @generated from message hearth.v1.ListAcceptancesResponse
@@ -742,7 +940,7 @@ export type ListAcceptancesResponse = Message<"hearth.v1.ListAcceptancesResponse
  * Use `create(ListAcceptancesResponseSchema)` to create a new message.
  */
 export const ListAcceptancesResponseSchema: GenMessage<ListAcceptancesResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 18);
+  messageDesc(file_hearth_v1_findings, 23);
 
 /**
  * @generated from message hearth.v1.RecentRelease
@@ -775,5 +973,5 @@ export type RecentRelease = Message<"hearth.v1.RecentRelease"> & {
  * Use `create(RecentReleaseSchema)` to create a new message.
  */
 export const RecentReleaseSchema: GenMessage<RecentRelease> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_findings, 19);
+  messageDesc(file_hearth_v1_findings, 24);
 

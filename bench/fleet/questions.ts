@@ -8,7 +8,8 @@ import { grafanaChart, wholeFlameGraph } from "../system/aging/questions.ts";
 import type { FleetBucket } from "./fleet-bucket.ts";
 
 const UNKNOWN_SPAN = "0123456789abcdef";
-const CPU_LEVELS = { profileTypeId: CPU, labelSelector: "{}", includePoints: true };
+const CPU_LEVELS = { profileTypeId: CPU, labelSelector: "{}", includePoints: true, skipPlaces: true };
+const ALL_EVENTS = { labelSelector: "{}", includePoints: true, skipLevels: true };
 
 interface Range {
   readonly start: number;
@@ -26,7 +27,7 @@ export function fleetQuestions(
     checks: async (send) => {
       const request = { ...range, skipChecks: false };
       const cpu = await listChanges(send, { ...request, ...CPU_LEVELS });
-      return `${cpu}, then ${await listChanges(send, { ...request, skipLevels: true })}`;
+      return `${cpu}, then ${await listChanges(send, { ...request, ...ALL_EVENTS })}`;
     },
     functions: async (send) => {
       const { functions } = await send<{ functions?: unknown[] }>([
@@ -58,13 +59,9 @@ export async function listServices(send: Send, range: Range): Promise<string> {
   return note;
 }
 
-/** Sends the requests with which the start page then adds outliers and other types' findings. */
-export async function annotateServices(send: Send, range: Range): Promise<string> {
-  const [note] = await Promise.all([
-    listChanges(send, { ...range, labelSelector: "{}", skipLevels: true, skipChecks: true }),
-    send([`${ANALYSIS}/ListOutliers`, { ...range, labelSelector: "{}" }]),
-  ]);
-  return note;
+/** Sends the request with which the start page then adds the events of all types and places. */
+export function annotateServices(send: Send, range: Range): Promise<string> {
+  return listChanges(send, { ...range, ...ALL_EVENTS, skipChecks: true });
 }
 
 async function listChanges(send: Send, request: object): Promise<string> {

@@ -165,7 +165,7 @@ function questionsOf({ server, load }: Bench): Record<string, (title: string) =>
         range.start = range.end - hours * HOUR_MS;
         return listServices(send, range);
       },
-      [`  then its outliers, ${hours} h`]: () => annotateServices(send, range),
+      [`  then its anomalies, ${hours} h`]: () => annotateServices(send, range),
     };
   });
   return [

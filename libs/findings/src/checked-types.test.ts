@@ -8,7 +8,7 @@ it.each([
   ["process_cpu:lock_time:nanoseconds:cpu:nanoseconds", "lock waits", true],
   ["wall:cpu:nanoseconds:wall:nanoseconds", "CPU time", false],
   ["wall:samples:count:wall:nanoseconds", undefined, true],
-  ["offcpu:offcpu:nanoseconds::", undefined, true],
-])("checks %s as %s", (id, noun, waits) => {
+  ["offcpu:offcpu:nanoseconds::", "time off the CPU", true],
+])("examines %s as %s", (id, noun, waits) => {
   expect([kindOf(id)?.noun, isWaiting(id)]).toEqual([noun, waits]);
 });

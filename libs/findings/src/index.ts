@@ -2,6 +2,7 @@ export {
   type ChangeEvent,
   type ChangeReport,
   type ComparedSelection,
+  type Place,
   type RecentRelease,
   type Release,
   type ServiceChanges,
@@ -17,7 +18,7 @@ export type {
   Scan,
   ServiceAndType,
 } from "./checks/check.ts";
-export { findOutliers, type Outlier, type OutlierReport } from "./outliers/find-outliers.ts";
+export type { PlaceUsages } from "./anomalies/service-anomalies.ts";
 export { markAccepted } from "./acceptances.ts";
 export { recentReleases } from "./recent-releases.ts";
 export { listFindings } from "./checks/list-findings.ts";

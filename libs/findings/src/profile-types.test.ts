@@ -73,8 +73,10 @@ describe("without a requested type", () => {
       sketch: { level: (minute: number) => 9 + minute },
       want: 1,
     },
-  ])("$name, and the type is not listed", ({ type, sketch, want }) => {
-    expect(reportOn(type, sketch)).toMatchObject({ services: [], pendingChecks: want });
+  ])("$name, and the type is listed only for an anomaly", ({ type, sketch, want }) => {
+    const { services, pendingChecks } = reportOn(type, sketch);
+    const withoutAnomaly = services.filter(({ events }) => !events.some(({ isAnomaly }) => isAnomaly));
+    expect([withoutAnomaly, pendingChecks]).toEqual([[], want]);
   });
 });
 

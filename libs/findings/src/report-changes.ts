@@ -1,55 +1,37 @@
-import {
-  type LabeledUsage,
-  levelOf,
-  mergeUsage,
-  type TimeGrid,
-  type Usage,
-  compareText,
-  coverageOf,
-  levelsOf,
-  NO_PROFILES,
-  isGauge as isGaugeType,
-} from "@hearth/analysis";
-import { between, mean, median, present, sum } from "@hearth/analysis/statistics";
+import { compareText, isGauge, type LabeledUsage } from "@hearth/analysis";
+import { median } from "@hearth/analysis/statistics";
 import { VERSION_LABELS } from "@hearth/labels/identity";
-import { commonTypeId } from "@hearth/labels/known-types";
 
-import { type ChangeEvent, type ChangeReport, type ServiceChanges } from "./changes/change-report.ts";
-import { fleetTrend, MIN_FLEET_SIZE, type Timeline, timelineOf, without } from "./changes/timeline.ts";
-import { findLastingChanges } from "./changes/lasting-changes.ts";
-import { isAbout, matchersOf, type Workload, workloadsOf } from "./changes/workloads.ts";
-import { findVersions, type Rollout } from "./changes/releases.ts";
+import { gainOf } from "./anomalies/candidates.ts";
+import { oneTypePerIncident } from "./anomalies/incidents.ts";
+import { type PlaceUsages, ServiceAnomalies } from "./anomalies/service-anomalies.ts";
+import { fleetTrend } from "./anomalies/timeline.ts";
+import type { ChangeEvent, ChangeReport, ServiceChanges } from "./changes/change-report.ts";
+import {
+  periodStartMs,
+  pointLengthMs,
+  pointsOf,
+  type ServiceUsage,
+  serviceUsageOf,
+} from "./changes/service-usage.ts";
 import { CHECKED_KINDS, type CheckedKind, CPU_TIME, HEAP, kindOf } from "./checked-types.ts";
-import { CheckPlanner } from "./checks/check-planner.ts";
 import type { CheckRecord, DueCheck, ReleaseHistory, Regression, ServiceAndType } from "./checks/check.ts";
-import type { DriftOptions } from "./checks/drift.ts";
-import { detectWorkloadChanges } from "./checks/detect-changes.ts";
 import { mergeByCause } from "./checks/list-findings.ts";
-import type { ScanIntervals } from "./checks/scans.ts";
-import { classifySpikes, findSpikes, spikeEvents } from "./changes/spikes.ts";
+import { type ExaminationOptions, examineService } from "./examine-service.ts";
 import { notability } from "./ranking.ts";
-import { MIN_SIDE_MS } from "./thresholds.ts";
+import { ANOMALY } from "./thresholds.ts";
 import { isRegression } from "./verdicts.ts";
 
-export interface ChangeOptions extends ScanIntervals, DriftOptions {
-  /**
-   * The grid's last `periodSteps` steps are the current period, and the `periodSteps` steps before
-   * them are the previous period. Any earlier steps serve only as history for evaluating changes.
-   */
-  readonly grid: TimeGrid;
-  readonly periodSteps: number;
-  /** The end of the requested period, which lies within the grid's last step. */
-  readonly endMs: number;
+export interface ChangeOptions extends ExaminationOptions {
+  /** Without these, anomalies are looked for only in the totals of services. */
+  readonly places?: PlaceUsages | undefined;
   /** The type of the usages that have no `__profile_type__` label. */
   readonly profileTypeId: string;
-  /** The request's matchers that narrow down a service's series, such as `region="eu"`. */
-  readonly matchers: readonly string[];
   /** The only service to report, or an empty string for all services. */
   readonly serviceName: string;
   /** The maximum number of services to report, or 0 for no limit. */
   readonly maxServices: number;
-  readonly includePoints: boolean;
-  /** Whether heaps are listed like CPU time. Otherwise, they are listed only with a regression. */
+  /** Whether heaps are listed like CPU time. Otherwise, they are listed only with events. */
   readonly listsHeaps?: boolean;
   /** Gives a service's level as other UI pages show it. The default is its mean while it ran. */
   readonly displayedLevelOf?: ((subject: ServiceAndType) => number) | undefined;
@@ -70,26 +52,8 @@ export interface DetectedChanges {
 /** Returns what is stored about a service. */
 export type KnownChecks = (subject: ServiceAndType) => readonly CheckRecord[];
 
-interface Service extends Usage, ServiceAndType {
-  readonly isGauge: boolean;
-  readonly usages: readonly LabeledUsage[];
-  /** The usage level in each step: the value per second, or for a gauge the mean per instance. */
-  readonly levels: readonly number[];
-  /** The mean level in the current period. */
-  readonly level: number;
-  /** For how much of the current period the service ran. For a gauge, it is the whole period. */
-  readonly activeMs: number;
-  readonly previousLevel: number | undefined;
-}
-
-const MAX_POINTS = 100;
-const RECENT_MS = 15 * 60_000;
-
-/** The previous period counts only if profiles cover this share of it. */
-const MIN_PREVIOUS_COVERAGE = 0.25;
-
 /**
- * Finds the lasting changes, spikes and releases of all services, and plans their checks. If the
+ * Finds the anomalies, lasting changes and releases of all services, and plans their checks. If the
  * usages have a `__profile_type__` label, each kind of profile, such as CPU time or the heap, is
  * examined separately. A fleet is all services that have profiles of one kind.
  *
@@ -101,25 +65,26 @@ export function reportChanges(
   options: ChangeOptions,
   known: KnownChecks,
 ): DetectedChanges {
-  const { grid, periodSteps } = options;
-  const isGauge = isGaugeType(options.profileTypeId);
+  const anomalies = anomaliesByService(usages, options);
   const byKind = Map.groupBy(usages, ({ labels }) => kindOf(labels["__profile_type__"] ?? ""));
-  const fleets = Array.from(byKind, ([kind, own]) => ({ kind, ...detectInFleet(own, kind, options, known) }));
-  const isMain = (kind: CheckedKind | undefined): boolean => kind === undefined || kind === CPU_TIME;
+  const fleets = Array.from(byKind, ([kind, own]) => ({
+    kind,
+    ...detectInFleet({ usages: own, kind, anomalies }, options, known),
+  }));
   const ratio = fleets.find(({ kind }) => isMain(kind))?.ratio;
   const results = fleets.flatMap((fleet) => fleet.results);
   const orderOf = ({ profileTypeId }: ServiceAndType): number =>
     isMain(kindOf(profileTypeId)) ? -1 : CHECKED_KINDS.indexOf(kindOf(profileTypeId)!);
   const isNotable = notability(results.filter(({ kind }) => isMain(kind)).map(({ changes }) => changes));
   const leadOf = (service: ServiceChanges): ChangeEvent | undefined =>
-    isNotable(service) || isRegression(service.events[0]?.finding) ? service.events[0] : undefined;
-  const services = withOneFindingPerCause(results.map(({ changes }) => changes))
-    .flatMap((changes, i) => {
-      const { kind } = results[i]!;
-      if (isMain(kind) || (kind === HEAP && options.listsHeaps)) return changes;
-      const events = changes.events.filter(({ finding }) => isRegression(finding));
-      return events.length > 0 ? { ...changes, events } : [];
-    })
+    orderOf(service) >= 0 || isNotable(service) || isRegression(service.events[0]?.finding)
+      ? service.events[0]
+      : undefined;
+  const services = withOneEventPerIncident(
+    withOneFindingPerCause(results.map(({ changes }) => changes)),
+    options,
+  )
+    .filter(({ events }, i) => events.length > 0 || isAlwaysListed(results[i]!.kind, options))
     .sort(
       (a, b) =>
         byImportance(leadOf(a), leadOf(b), orderOf(a) - orderOf(b)) ||
@@ -132,9 +97,9 @@ export function reportChanges(
   const report = {
     services: services.slice(0, options.maxServices || Infinity),
     ...(ratio !== undefined && { fleetChange: ratio - 1 }),
-    isGauge,
+    isGauge: isGauge(options.profileTypeId),
     startMs: periodStartMs(options, 1),
-    stepMs: grid.stepMs * Math.ceil(periodSteps / MAX_POINTS),
+    stepMs: pointLengthMs(options),
     pendingChecks: due.length,
   };
   const regressions = results.map(({ changes: { serviceName, profileTypeId }, regressions: records }) => ({
@@ -147,6 +112,59 @@ export function reportChanges(
     0,
   );
   return { report, due, regressions, latestReleaseMs };
+}
+
+/** The main kind is the one that a request names, or else CPU time. */
+function isMain(kind: CheckedKind | undefined): boolean {
+  return kind === undefined || kind === CPU_TIME;
+}
+
+function isAlwaysListed(kind: CheckedKind | undefined, { listsHeaps = false }: ChangeOptions): boolean {
+  return isMain(kind) || (kind === HEAP && listsHeaps);
+}
+
+function byService(usages: readonly LabeledUsage[]): Map<string, LabeledUsage[]> {
+  return Map.groupBy(usages, ({ labels }) => labels["service_name"] ?? "");
+}
+
+/** Has an entry for each service that is to be reported. */
+function anomaliesByService(
+  usages: readonly LabeledUsage[],
+  { grid, places = { grid, instances: [], endpoints: [] }, serviceName, profileTypeId }: ChangeOptions,
+): Map<string, ServiceAnomalies> {
+  const [instances, endpoints] = [byService(places.instances), byService(places.endpoints)];
+  return new Map(
+    [...byService(usages)]
+      .filter(([name]) => serviceName === "" || name === serviceName)
+      .map(([name, totals]) => {
+        const own = { ...places, instances: instances.get(name) ?? [], endpoints: endpoints.get(name) ?? [] };
+        return [name, new ServiceAnomalies(totals, grid, own, profileTypeId)];
+      }),
+  );
+}
+
+function withOneEventPerIncident(
+  services: readonly ServiceChanges[],
+  { grid, places }: ChangeOptions,
+): ServiceChanges[] {
+  const stepMs = (places?.grid ?? grid).stepMs;
+  const kept = new Map(
+    Array.from(
+      Map.groupBy(services, ({ serviceName }) => serviceName),
+      ([name, own]) => {
+        const all = own.flatMap(({ profileTypeId, events }) =>
+          events.map((event) => ({ ...event, profileTypeId })),
+        );
+        return [name, oneTypePerIncident(all, stepMs).sort((a, b) => byImportance(a, b))];
+      },
+    ),
+  );
+  return services.map((changes) => ({
+    ...changes,
+    events: kept
+      .get(changes.serviceName)!
+      .flatMap(({ profileTypeId, ...event }) => (profileTypeId === changes.profileTypeId ? event : [])),
+  }));
 }
 
 function withOneFindingPerCause(services: readonly ServiceChanges[]): ServiceChanges[] {
@@ -165,39 +183,30 @@ function withOneFindingPerCause(services: readonly ServiceChanges[]): ServiceCha
   return services.map((changes) => ({ ...changes, events: changes.events.flatMap(displayed) }));
 }
 
-/** A live heap has two IDs. Its checks and findings use one of them, so that they exist once. */
-function typeOf({ labels }: LabeledUsage, { profileTypeId }: ChangeOptions): string {
-  return commonTypeId(labels["__profile_type__"] ?? profileTypeId);
+interface Fleet {
+  readonly usages: readonly LabeledUsage[];
+  /** It is undefined for a type that the request has named, which is examined in full. */
+  readonly kind: CheckedKind | undefined;
+  readonly anomalies: ReadonlyMap<string, ServiceAnomalies>;
 }
 
-/** @param kind - undefined for a type that the request has named, which is examined in full. */
-function detectInFleet(
-  usages: readonly LabeledUsage[],
-  kind: CheckedKind | undefined,
-  options: ChangeOptions,
-  known: KnownChecks,
-) {
-  const byName = Map.groupBy(usages, ({ labels }) => labels["service_name"] ?? "");
-  const fleet = Array.from(byName, ([name, own]) => serviceOf(name, own, options));
-  const betweenReleases = kind?.betweenReleases ?? "all";
-  const trend =
-    betweenReleases === "all"
-      ? fleetTrend(
-          fleet.map(({ levels }) => levels),
-          options.grid.stepCount,
-        )
-      : undefined;
+function detectInFleet({ usages, kind, anomalies }: Fleet, options: ChangeOptions, known: KnownChecks) {
+  const { grid, includePoints } = options;
+  const fleet = Array.from(byService(usages), ([name, own]) => serviceUsageOf(name, own, options));
+  const checks = kind?.checks ?? "always";
+  const allLevels = fleet.map(({ levels }) => levels);
+  const trend = checks === "always" ? fleetTrend(allLevels, grid.stepCount) : undefined;
+  const listsSteps = isAlwaysListed(kind, options);
   const ratios = fleet.flatMap(({ level, previousLevel }) =>
     level > 0 && previousLevel ? level / previousLevel : [],
   );
-  const ratio = ratios.length >= MIN_FLEET_SIZE ? median(ratios) : undefined;
+  const ratio = ratios.length >= ANOMALY.minFleetSize ? median(ratios) : undefined;
   const results = fleet
     .filter(({ lastMs }) => lastMs >= periodStartMs(options, 2))
-    .filter(({ serviceName }) => options.serviceName === "" || serviceName === options.serviceName)
+    .filter(({ serviceName }) => anomalies.has(serviceName))
     .map((service) => {
-      const { due, regressions, latestRolloutMs, ...history } = historyOf(
-        { ...service, betweenReleases },
-        trend,
+      const { due, regressions, latestRolloutMs, ...history } = examineService(
+        { ...service, checks, trend, listsSteps, anomalies: anomalies.get(service.serviceName)! },
         options,
         known(service),
       );
@@ -208,8 +217,8 @@ function detectInFleet(
         activeMs: service.activeMs,
         ...periodChanges(service, ratio ?? 1),
         ...history,
-        points: pointsOf(service, 1, options),
-        previousPoints: pointsOf(service, 2, options),
+        points: includePoints ? pointsOf({ levels: service.levels, grid }, 1, options) : [],
+        previousPoints: includePoints ? pointsOf({ levels: service.levels, grid }, 2, options) : [],
         intervalMs: service.intervalMs,
         ...(options.matchers.length > 0 && { selectedVersions: versionsOf(service) }),
       };
@@ -218,162 +227,17 @@ function detectInFleet(
   return { results, ratio };
 }
 
-function versionsOf({ usages }: Service): string[] {
+function versionsOf({ usages }: ServiceUsage): string[] {
   return [...new Set(usages.flatMap(({ labels }) => VERSION_LABELS.flatMap((name) => labels[name] ?? [])))];
 }
 
-/** 1 is the current period, and 2 is the previous period. */
-type Period = 1 | 2;
-
-function periodStartMs({ grid, periodSteps }: ChangeOptions, period: Period): number {
-  return grid.startMs + (grid.stepCount - period * periodSteps) * grid.stepMs;
-}
-
-function during(values: readonly number[], period: Period, { periodSteps }: ChangeOptions): number[] {
-  const start = values.length - period * periodSteps;
-  return between(values, start, start + periodSteps);
-}
-
-/** A service may report the same resource under several types. We use the one that is current. */
-function serviceOf(serviceName: string, all: readonly LabeledUsage[], options: ChangeOptions): Service {
-  const recentMs = Math.max(...all.map(({ lastMs }) => lastMs)) - RECENT_MS;
-  const [profileTypeId] = all
-    .filter(({ lastMs }) => lastMs >= recentMs)
-    .map((usage) => typeOf(usage, options))
-    .sort(compareText) as [string];
-  const usages = all.filter((usage) => typeOf(usage, options) === profileTypeId);
-  const subject = { serviceName, profileTypeId, isGauge: isGaugeType(profileTypeId) };
-  return { ...subject, ...measure(usages, subject, options) };
-}
-
-function measure(
-  usages: readonly LabeledUsage[],
-  { isGauge }: Pick<Service, "isGauge">,
-  options: ChangeOptions,
-): Omit<Service, keyof ServiceAndType | "isGauge"> {
-  const { grid, periodSteps } = options;
-  const usage = mergeUsage(usages, grid);
-  const levels = levelsOf(usage, grid, isGauge);
-  // A service that has just started has no complete step yet, so its usage level is computed from
-  // the total of its profiles instead.
-  const isActive = usage.lastMs + usage.intervalMs > periodStartMs(options, 1);
-  const level =
-    mean(during(levels, 1, options)) ||
-    (isActive ? levelOf(usage.total, coverageOf(usage, grid), isGauge) : 0);
-  const previous = present(during(levels, 2, options));
-  const previousLevel = previous.length >= MIN_PREVIOUS_COVERAGE * periodSteps ? mean(previous) : undefined;
-  const periodMs = periodSteps * grid.stepMs;
-  const total = sum(during(usage.sums, 1, options));
-  const activeMs = isGauge ? periodMs : Math.min(periodMs, Math.round((1000 * total) / level) || 0);
-  return { ...usage, usages, levels, level, activeMs, previousLevel };
-}
-
 function periodChanges(
-  { level, previousLevel }: Service,
+  { level, previousLevel }: ServiceUsage,
   fleetRatio: number,
 ): Pick<ServiceChanges, "previousLevel" | "periodChange" | "changeAgainstFleet"> {
   if (!previousLevel) return {};
   const ratio = level / previousLevel;
   return { previousLevel, periodChange: ratio - 1, changeAgainstFleet: ratio / fleetRatio - 1 };
-}
-
-type CheckedService = Service & Pick<CheckedKind, "betweenReleases">;
-
-/** @param trend - how all services move together. Without it, we look for no steps or spikes. */
-function historyOf(
-  service: CheckedService,
-  trend: readonly number[] | undefined,
-  options: ChangeOptions,
-  records: readonly CheckRecord[],
-) {
-  const workloads = workloadsOf(service.usages);
-  const results = workloads.map((workload) => {
-    const own =
-      workloads.length > 1 ? { ...service, ...measure(workload.usages, service, options) } : service;
-    const known = records.filter((record) => isAbout(workload, record));
-    return detectInWorkload({ ...own, workload }, trend, options, known);
-  });
-  // A spike has no finding that could name a workload, so we look at the whole service.
-  const totals =
-    results.length > 1
-      ? trend && movesOfTotals(timelineOf(service, trend, options.grid), [], options)
-      : results[0]!.totals;
-  // Lasting changes from the previous period are included, because they explain why the two periods
-  // differ. Spikes are included only from the current period.
-  const events = [
-    ...results
-      .flatMap((result) => result.events)
-      .filter((event) => event.after.startMs > periodStartMs(options, 2) && !isOnlySpike(event, totals)),
-    ...(totals?.spikes ?? []).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
-  ];
-  // A workload that has stopped keeps its regressions, just as a service does.
-  const ofStopped = records
-    .filter((record) => record.type === "regression" || record.type === "lineage")
-    .filter((record) => !workloads.some((workload) => isAbout(workload, record)));
-  return {
-    events: events.sort((a, b) => byImportance(a, b)),
-    releases: results
-      .flatMap((result) => result.releases)
-      .filter(({ timeMs }) => timeMs >= periodStartMs(options, 2))
-      .sort((a, b) => a.timeMs - b.timeMs),
-    hasRecurringSpikes: totals?.hasRecurringSpikes ?? false,
-    versionLabel: results.find(({ versionLabel }) => versionLabel)?.versionLabel ?? "",
-    due: results.flatMap((result) => result.due),
-    latestRolloutMs: Math.max(...results.map((result) => result.latestRolloutMs)),
-    regressions: [...results.flatMap((result) => result.regressions), ...ofStopped],
-  };
-}
-
-function detectInWorkload(
-  service: CheckedService & { readonly workload: Workload },
-  trend: readonly number[] | undefined,
-  options: ChangeOptions,
-  records: readonly CheckRecord[],
-) {
-  const { grid, endMs } = options;
-  const { serviceName, profileTypeId, levels, isGauge, betweenReleases, workload } = service;
-  const versions = findVersions(service.usages, service, grid);
-  const totals = trend && movesOfTotals(timelineOf(service, trend, grid), versions.rollouts, options);
-  const planner = new CheckPlanner(
-    {
-      serviceName,
-      profileTypeId,
-      usage: service,
-      levels,
-      isGauge,
-      betweenReleases,
-      ...versions,
-      grid,
-      endMs,
-      matchers: [...options.matchers, ...matchersOf(workload)],
-      workload: workload.id,
-    },
-    records,
-  );
-  const result = detectWorkloadChanges(planner, totals?.steps ?? [], options);
-  const regressions = result.regressions.map((each) => ({
-    ...each,
-    ...(workload.id && { program: workload.id }),
-  }));
-  return { ...result, regressions, totals, versionLabel: versions.label, due: planner.due };
-}
-
-/** Finds the steps (lasting changes) and spikes in the total usage, without reading samples. */
-function movesOfTotals(line: Timeline, rollouts: readonly Rollout[], { grid, periodSteps }: ChangeOptions) {
-  const spikes = findSpikes(line);
-  const { recurring, single } = classifySpikes(line, spikes);
-  return {
-    steps: findLastingChanges(without(line, spikes), rollouts),
-    spikes: spikeEvents(line, single),
-    hasRecurringSpikes: recurring.some(({ start }) => line.steps[start]! >= grid.stepCount - periodSteps),
-  };
-}
-
-/** A spike raises the mean of the time after its start, which a scan takes for a lasting change. */
-function isOnlySpike(event: ChangeEvent, totals: ReturnType<typeof movesOfTotals> | undefined): boolean {
-  if (event.type !== "step" || event.release || event.finding?.drift || !totals) return false;
-  const isNear = ({ timeMs }: ChangeEvent): boolean => Math.abs(timeMs - event.timeMs) <= MIN_SIDE_MS;
-  return totals.spikes.some(isNear) && !totals.steps.some(isNear);
 }
 
 /**
@@ -384,22 +248,10 @@ function isOnlySpike(event: ChangeEvent, totals: ReturnType<typeof movesOfTotals
  */
 function byImportance(a: ChangeEvent | undefined, b: ChangeEvent | undefined, kindOrder = 0): number {
   if (!a || !b) return Number(!a) - Number(!b) || kindOrder;
-  const rank = ({ finding, totalChange }: ChangeEvent): number =>
-    isRegression(finding) ? 0 : totalChange > 0 ? 1 : 2;
+  const rank = (event: ChangeEvent): number => (isRegression(event.finding) ? 0 : gainOf(event) > 0 ? 1 : 2);
   const size = ({ before, after, finding }: ChangeEvent): number =>
     finding && isRegression(finding)
       ? finding.change * (before.level || after.level)
       : Math.abs(after.level - before.level);
   return Number(a.isOver) - Number(b.isOver) || rank(a) - rank(b) || kindOrder || size(b) - size(a);
-}
-
-function pointsOf({ levels }: Service, period: Period, options: ChangeOptions): number[] {
-  if (!options.includePoints) return [];
-  const steps = during(levels, period, options);
-  const width = Math.ceil(options.periodSteps / MAX_POINTS);
-  return Array.from({ length: Math.ceil(steps.length / width) }, (_, point) => {
-    const level = mean(steps.slice(point * width, (point + 1) * width));
-    // Four digits are enough for a chart, and halve the size of the response.
-    return Number.isNaN(level) ? NO_PROFILES : Number(level.toPrecision(4));
-  });
 }

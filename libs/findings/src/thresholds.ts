@@ -303,29 +303,36 @@ export const MIN_GOROUTINE_GROWTH = 1.5;
  */
 export const MAX_SIDE_EFFECT = 0.1;
 
-/** These decide whether an instance has departed from its peers. They affect no verdict. */
-export const OUTLIER = {
-  /**
-   * This quantile of an instance's values is usual for it, so a departure is noticed even if it
-   * lasts for most of the time steps.
-   */
-  usualQuantile: 0.15,
-  /** The instance must reach this multiple of its expected level. */
+/**
+ * These decide which anomalies are listed, and affect no verdict. docs/internals/anomalies.md shows
+ * them in use.
+ */
+export const ANOMALY = {
+  /** A rise by this factor is listed as soon as it has lasted `minRiseMs`. */
   minFactor: 1.5,
-  /** Nobody would look into less than a tenth of a core, in nanoseconds per second. */
-  minCpuLevel: 1e8,
-  /** Heap profilers take a sample every 512 KiB, so less growth may be chance. */
-  minHeapBytes: 10e6,
-  /** Extra CPU time must be this many times the usual change from one step to the next. */
-  minOverNoise: 5,
-  /** This many similar spikes of one instance are its routine. */
-  recurringCount: 3,
-  /** A heap that rises in fewer steps has loaded something once. */
-  minGrowthSteps: 4,
-  /**
-   * Up to `maxCount` instances can be outliers, if they exceed their expected levels by `minLead`
-   * times as much as the next instance.
-   */
-  maxCount: 3,
-  minLead: 3,
+  /** A single busy minute is common. */
+  minRiseMs: 2 * MINUTE_MS,
+  /** A smaller rise or a fall of a service's total is listed once it has lasted `lastingMs`. */
+  minLastingChange: { withRelease: 0.1, without: 0.12 },
+  lastingMs: 15 * MINUTE_MS,
+  /** A spike ends within this time, and the stages of a rollout are at most this far apart. */
+  briefMs: 30 * MINUTE_MS,
+  /** A process may be busier than usual for this long after its start. */
+  warmUpMs: 10 * MINUTE_MS,
+  /** Fitted lines differ by less than this factor even if nothing has happened. */
+  minMoveFactor: 1.06,
+  /** A rate that grows more slowly follows the time of day. */
+  minHourlyFactor: 1.3,
+  /** A shift is over when only this share of it is left. */
+  endShare: 1 / 3,
+  /** A large rise must be this many times the noise, and a small one the usual movement. */
+  minSignificance: 6,
+  /** This many similar rises, at different times, are a routine. */
+  routineCount: 3,
+  /** A scheduled job varies, so a similar rise needs only this share of the height and length. */
+  minLikeness: 0.55,
+  /** A place stands for a part of its service if it has at least this share of it. */
+  minShare: 0.1,
+  /** With fewer services, a change in one or two of them would look like a trend. */
+  minFleetSize: 5,
 };

@@ -21,6 +21,8 @@ export interface ServiceSketch {
   readonly noise?: number;
   /** Returns a pod's value per second, or 0 while the pod is down. */
   readonly level?: (minute: number, pod: number) => number;
+  /** The factor for all levels. By default, they are in cores. */
+  readonly unit?: number;
   readonly version?: (minute: number, pod: number) => string;
 }
 
@@ -32,6 +34,7 @@ export function simulate(sketch: ServiceSketch, seed = 1): LabeledUsage[] {
     intervalMs = 30_000,
     noise = 0.1,
     level = () => 1,
+    unit = 1e9,
     version = () => "1",
   } = sketch;
   const random = seededRandom(seed);
@@ -48,7 +51,7 @@ export function simulate(sketch: ServiceSketch, seed = 1): LabeledUsage[] {
       const luck = random.next() / noise;
       const factor =
         Math.exp(load[Math.floor(minute)]! + noise * normal()) * (luck < 0.05 ? 0 : luck < 0.1 ? 3 : 1);
-      const total = (level(minute, pod) * factor * intervalMs) / 1000;
+      const total = (level(minute, pod) * unit * factor * intervalMs) / 1000;
       if (total > 0)
         profiles.push({ timeMs: timeMs + 2000 * noise * normal(), total, version: version(minute, pod) });
     }
@@ -110,7 +113,8 @@ export const SCENARIOS: readonly (readonly [name: string, events: string, Servic
   ["a scheduled job", "", { level: (minute) => during(40, 50, 2)(minute % 90) }],
   ["a harmless release in the evening", "", { level: daily, version: ROLLOUT.version }],
   ["a rise of 5%", "", { level: during(250, 360, 1.05) }],
-  ["a rise 5 minutes ago", "", { level: during(355, 360, 1.5) }],
+  ["a small rise 5 minutes ago", "", { level: during(355, 360, 1.3) }],
+  ["a doubling 3 minutes ago", "spike", { level: during(357, 360, 2) }],
   ["a rise of 40%", "up", { level: during(250, 360, 1.4) }],
   ["a fall of 25%", "down", { level: during(250, 360, 0.75) }],
   [
@@ -131,6 +135,7 @@ export const SCENARIOS: readonly (readonly [name: string, events: string, Servic
     { level: during(200, 280, 2), version: (minute) => String(during(200, 280, 2)(minute)) },
   ],
   ["a spike", "spike (over)", { level: during(300, 310, 3) }],
+  ["an incident of an hour", "up (over)", { level: during(240, 300, 2) }],
 ];
 
 export function summarize({ services }: ChangeReport): string {

@@ -52,6 +52,22 @@ export const INSTANCE_LABELS: readonly string[] = [
   "host.name",
 ];
 
+/** The labels that can name the kind of request that a sample worked for, in order of preference. */
+export const ENDPOINT_LABELS: readonly string[] = [
+  "endpoint",
+  "span_name",
+  "span.name",
+  "route",
+  "http_route",
+  "http.route",
+  "handler",
+  "controller",
+  "rpc_method",
+  "rpc.method",
+  "grpc_method",
+  "transaction",
+];
+
 /**
  * Matches the labels that name a region or a kind of machine. The analysis of regressions never
  * compares instances that differ in one of these labels.

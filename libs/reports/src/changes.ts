@@ -6,10 +6,7 @@ import { commonTypeId } from "@hearth/labels/known-types";
 import { causeTable, commitsNote, explanationBlocks } from "./comparison.ts";
 import {
   fetchFleet,
-  fetchOutliers,
   isCurrentRegression,
-  isLastingRegression,
-  outlierNotes,
   pendingNote,
   sourcesNote,
   typeOf,
@@ -33,7 +30,15 @@ import {
 import { rangeFields, type Server } from "./server.ts";
 import { ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import { nameTypes } from "./sources/type-names.ts";
-import { describeCoincidence, describeEvent, sidesOfEvent, unmentionedRelease } from "./text/events.ts";
+import {
+  describeCoincidence,
+  describeEvent,
+  describeOtherTypes,
+  periodsOf,
+  sidesOfEvent,
+  toneOfEvent,
+  unmentionedRelease,
+} from "./text/events.ts";
 import { formatFilters, ID_LABELS, parseFilters, splitSelector } from "./text/filters.ts";
 import { formatEstimate } from "./text/numbers.ts";
 import { typeParam } from "./text/profile-types.ts";
@@ -42,7 +47,7 @@ import { formatTime } from "./text/times.ts";
 import { describeAcceptance, shortVersion, toneOf } from "./text/verdicts.ts";
 import { callTable, analyzeForLists, withPositions } from "./top.ts";
 
-/** The report on one service describes this many events: lasting changes, leaks or spikes. */
+/** The report on one service describes this many events: anomalies or lasting changes. */
 const MAX_EVENTS = 3;
 /** The number of call pairs (own function and callee) that are shown if nothing got slower. */
 const TOP_CALLS = 5;
@@ -58,7 +63,6 @@ export async function reportChanges(
 ): Promise<Report> {
   const { range, limit } = query;
   const fleet = await fetchFleet(server, query);
-  const peers = await fetchOutliers(server, query, fleet.services);
   const all = fleet.services.flatMap(({ serviceName, events }) =>
     events.map((event) => ({ serviceName, ...event })),
   );
@@ -74,24 +78,21 @@ export async function reportChanges(
     all.length > limit ? [paragraph(`${all.length - limit} more changes are not shown.`, "quiet")] : [];
   return {
     blocks: [
-      paragraph(
-        `${all.length + peers.outliers.length > 0 ? "Changes" : "Nothing changed"} from ${describePeriod(range)}`,
-      ),
+      paragraph(`${all.length > 0 ? "Changes" : "Nothing changed"} from ${describePeriod(range)}`),
       ...blocks,
       ...more,
-      ...outlierNotes(peers, range, limit),
       ...blindSpotNotes(fleet.services.map(({ profileTypeId = "" }) => profileTypeId)),
       ...sourcesNote(fleet),
       ...pendingNote(fleet),
     ],
     link: server.link("services", { from: range.fromMs, to: range.toMs }),
-    data: { ...range, events, eventCount: all.length, ...peers, pendingChecks: fleet.pendingChecks },
+    data: { ...range, events, eventCount: all.length, pendingChecks: fleet.pendingChecks },
   };
 }
 
 /**
  * Explains why a service is slow: with the release, function and line that are responsible, or with
- * the cause of a spike, or else with the code that uses the most.
+ * the cause of an anomaly, or else with the code that uses the most.
  *
  * @throws {NoDataError} if there are no profiles.
  */
@@ -112,9 +113,7 @@ export async function explainService(server: Server, selection: Selection): Prom
       ...(await causesOf(source, event)),
       ...explanationBlocks(event.finding?.explanation),
     );
-  const peers = await fetchOutliers(server, { range, type, selector: source.selector }, fleet.services);
-  blocks.push(...outlierNotes(peers, range, MAX_EVENTS));
-  const release = unmentionedRelease({ events, releases }, events.filter(isLastingRegression), range);
+  const release = unmentionedRelease(releases, events.slice(0, MAX_EVENTS), range);
   if (release?.finding) {
     const headline = text`${value(shortVersion(release.version))} arrived at ${formatTime(release.timeMs, range.toMs)}.`;
     blocks.push({ ...paragraph(sentence(evaluationOf(release.finding)), toneOf(release.finding)), headline });
@@ -128,7 +127,6 @@ export async function explainService(server: Server, selection: Selection): Prom
     serviceName,
     events,
     releases,
-    ...peers,
     pendingChecks: fleet.pendingChecks,
   };
   const regression = events.find(isCurrentRegression);
@@ -141,22 +139,12 @@ export async function explainService(server: Server, selection: Selection): Prom
     const suggestedSource = withMatchers(serviceName, String(sides["b"] ?? ""));
     return { blocks, link: server.link("compare", params), suggestedFunction, suggestedSource, data };
   }
-  const incident = [
-    ...peers.outliers,
-    ...events.flatMap((event) => (event.type === "spike" ? { ...event, ...event.after } : [])),
-  ].find(
-    ({ profileTypeId, startMs, endMs }) =>
-      commonTypeId(profileTypeId) === commonTypeId(source.type.id) &&
-      startMs < range.toMs &&
-      endMs > range.fromMs,
-  );
-  if (incident && !source.levelsAreTotals) {
-    const window = {
-      fromMs: Math.max(range.fromMs, incident.startMs),
-      toMs: Math.min(range.toMs, incident.endMs),
-    };
-    const peak = await reportPeak(source, { window, limit: TOP_CALLS });
-    // Both reports open with the same caption.
+  const anomaly = events.find(({ isAnomaly, finding }) => isAnomaly && !finding?.acceptance);
+  if (anomaly && !source.levelsAreTotals) {
+    const name = withMatchers(selection.name, anomaly.matchers?.join() ?? "");
+    const own = await ServerSource.open(server, { name, range, type: anomaly.profileTypeId });
+    const peak = await reportPeak(own, { ...periodsOf(anomaly, range), limit: TOP_CALLS });
+    // The peak's caption would only repeat the anomaly.
     return { ...peak, blocks: [...blocks, ...peak.blocks.slice(1)], data: { ...data, peak: peak.data } };
   }
   const { analysis, notes } = await analyzeForLists(source, { limit: TOP_CALLS });
@@ -191,8 +179,10 @@ function eventParagraph(event: TypedEvent, { toMs }: TimeRange): Paragraph {
   return {
     type: "paragraph",
     headline: sentence(headline.endsWith(".") ? headline : `${headline}.`),
-    text: sentence([`${time}.`, detail, describeCoincidence(event)].filter(Boolean).join(" ")),
-    tone: event.isOver ? "quiet" : toneOf(event.finding),
+    text: sentence(
+      [`${time}.`, detail, describeCoincidence(event), describeOtherTypes(event)].filter(Boolean).join(" "),
+    ),
+    tone: toneOfEvent(event),
   };
 }
 
@@ -232,12 +222,12 @@ async function causesOf(source: ServerSource, event: TypedEvent): Promise<Block[
  * because it then only reflects how many instances each had.
  */
 function loadNote(
-  { totalChange, before, finding }: TypedEvent,
+  { totalChange, before, finding, place }: TypedEvent,
   { loadChange, isSideBySide }: Finding,
 ): Block {
   // Without profiles from before the release, the change in total is unknown.
   if (isSideBySide && before.level === 0) return paragraph("The versions ran side by side.", "quiet");
-  const subject = finding?.workload ? "That workload" : "The service";
+  const subject = place ? "That place" : finding?.workload ? "That workload" : "The service";
   const rest = isSideBySide
     ? ". The versions ran side by side"
     : `, and its load by ${formatEstimate(loadChange)}`;

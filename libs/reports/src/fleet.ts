@@ -1,21 +1,21 @@
-import type { ChangeEvent, Outlier, OutlierReport, ServiceChanges } from "@hearth/findings";
+import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
 import { isOpen, isRegression } from "@hearth/findings/verdicts";
 
-import { paragraph, sentence, text, value, type Block } from "./report.ts";
+import { paragraph, type Block } from "./report.ts";
 import { rangeFields, type Server } from "./server.ts";
 import { quote } from "./sources/errors.ts";
 import { noProfiles } from "./sources/server-source.ts";
 import { chooseType, reportedType } from "./sources/type-names.ts";
 import { OMITTED_EBPF } from "./text/ebpf.ts";
+import { urgencyOf } from "./text/events.ts";
 import { fetchFilteredChanges, scopeSelector } from "./text/filtered-changes.ts";
 import { withoutBraces } from "./text/filters.ts";
-import { describeComparedTime, describeOutlier } from "./text/outliers.ts";
 import { isEquivalentType, profileType, type ProfileType } from "./text/profile-types.ts";
 import type { TimeRange } from "./text/time-range.ts";
 
 export interface FleetQuery {
   readonly range: TimeRange;
-  /** See `chooseType`. The default is CPU time, with the regressions of other types. */
+  /** See `chooseType`. The default is CPU time, with the anomalies and regressions of other types. */
   readonly type?: string | undefined;
   readonly selector?: string | undefined;
   /** Returns only this service. Unlike the selector, it does not affect any number. */
@@ -39,7 +39,7 @@ interface ServiceState extends Partial<
   readonly profileTypeIds: readonly string[];
   /** If all of its CPU time is in such omitted eBPF profiles, the service that replaces them. */
   readonly countedAs?: string;
-  /** The lasting changes, leaks and spikes. Regressions that still last come first. */
+  /** Regressions that still last come first, and then the anomalies that go on. */
   readonly events: readonly TypedEvent[];
   readonly releases: ServiceChanges["releases"];
 }
@@ -90,7 +90,9 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
   const services = [...new Set([...listed.keys(), ...known.map(([name]) => name)])].map(
     (name): ServiceState => {
       const changes = listed.get(name);
-      const found = (others.get(name) ?? []).flatMap(eventsOf).filter(isLastingRegression);
+      const found = (others.get(name) ?? [])
+        .flatMap(eventsOf)
+        .filter((event) => event.isAnomaly || isLastingRegression(event));
       const { level, activeMs, periodChange, profileTypeId } = changes ?? {};
       return {
         serviceName: name,
@@ -98,13 +100,13 @@ export async function fetchFleet(server: Server, query: FleetQuery): Promise<Fle
         ...(!changes && replaced.has(name) && { countedAs: replaced.get(name)! }),
         ...(periodChange !== undefined && { periodChange }),
         profileTypeIds: all.get(name) ?? [],
-        events: firstWhere(isCurrentRegression, [...(changes ? eventsOf(changes) : []), ...found]),
+        events: [...(changes ? eventsOf(changes) : []), ...found].sort((a, b) => urgencyOf(b) - urgencyOf(a)),
         releases: changes?.releases ?? [],
       };
     },
   );
   return {
-    services: firstWhere(({ events }) => events.some(isCurrentRegression), services),
+    services: services.sort((a, b) => urgencyOf(b.events[0]) - urgencyOf(a.events[0])),
     pendingChecks: reports.reduce((sum, { pendingChecks }) => sum + pendingChecks, 0),
     omitsEbpf: replaced.size > 0,
   };
@@ -133,42 +135,6 @@ export function sourcesNote({ omitsEbpf }: Fleet): Block[] {
   return omitsEbpf ? [paragraph(OMITTED_EBPF, "quiet")] : [];
 }
 
-/** Fetches the instances that use far more than their peers, in the query's type if it has one. */
-export async function fetchOutliers(
-  server: Server,
-  { range, type, selector: labelSelector = "{}" }: FleetQuery,
-  services: Fleet["services"],
-): Promise<OutlierReport> {
-  const report = await server.analysis("listOutliers", { labelSelector, ...rangeFields(range) });
-  const typeIds = new Map(
-    services.map(({ serviceName, profileTypeId = "" }) => [serviceName, profileTypeId]),
-  );
-  const isWanted = ({ serviceName, profileTypeId }: Outlier): boolean =>
-    typeIds.has(serviceName) && (!type || isEquivalentType(profileTypeId, typeIds.get(serviceName)!));
-  return { ...report, outliers: report.outliers.filter(isWanted) };
-}
-
-/** Describes the first `limit` outliers, and says what is missing. */
-export function outlierNotes(
-  { outliers, comparedFromMs }: OutlierReport,
-  { toMs }: TimeRange,
-  limit: number,
-): Block[] {
-  const blocks = outliers.slice(0, limit).map((outlier): Block => {
-    const { headline, detail } = describeOutlier(outlier, toMs);
-    return { ...paragraph(detail), headline: text`${value(outlier.serviceName)}: ${sentence(headline)}` };
-  });
-  if (outliers.length > limit)
-    blocks.push(paragraph(`${outliers.length - limit} more instances depart from their peers.`, "quiet"));
-  if (comparedFromMs > 0) blocks.push(paragraph(describeComparedTime(comparedFromMs, toMs), "quiet"));
-  return blocks;
-}
-
 function eventsOf({ events, profileTypeId }: ServiceChanges): TypedEvent[] {
   return events.map((event) => ({ ...event, profileTypeId }));
-}
-
-/** Moves the items that pass a test to the front, and otherwise keeps their order. */
-function firstWhere<Item>(test: (item: Item) => boolean, items: readonly Item[]): Item[] {
-  return items.toSorted((a, b) => Number(test(b)) - Number(test(a)));
 }

@@ -3,9 +3,8 @@ import { isCodeChange } from "@hearth/findings/verdicts";
 
 import {
   fetchFleet,
-  fetchOutliers,
   isCurrentRegression,
-  outlierNotes,
+  type Fleet,
   pendingNote,
   sourcesNote,
   typeOf,
@@ -13,15 +12,28 @@ import {
   type TypedEvent,
 } from "./fleet.ts";
 import { describePeriod } from "./period.ts";
-import { paragraph, table, text, value, type Report, type Row, type Text } from "./report.ts";
+import {
+  paragraph,
+  sentence,
+  table,
+  text,
+  value,
+  type Block,
+  type Report,
+  type Row,
+  type Text,
+} from "./report.ts";
 import type { Server } from "./server.ts";
 import { NoDataError, quote, suggest } from "./sources/errors.ts";
 import { nameTypes } from "./sources/type-names.ts";
-import { describeEvent } from "./text/events.ts";
+import { describeAnomaly, describeEvent, toneOfEvent } from "./text/events.ts";
 import { formatChange, plural } from "./text/numbers.ts";
-import { typeParam } from "./text/profile-types.ts";
+import { typeNoun, typeParam } from "./text/profile-types.ts";
 import { describeActivity, formatDuration } from "./text/times.ts";
-import { shortVersion, toneOf, verdictLabel } from "./text/verdicts.ts";
+import { shortVersion, verdictLabel } from "./text/verdicts.ts";
+
+/** The list describes this many anomalies of a service. */
+const MAX_ANOMALIES = 3;
 
 export interface ServicesOptions extends FleetQuery {
   /** Lists only the services whose names contain this text, ignoring case. */
@@ -50,7 +62,6 @@ export async function reportServices(
     throw new NoDataError(`no service contains ${quote(search)}${suggest(search, names)}`);
   }
   const services = found.slice(0, limit);
-  const peers = await fetchOutliers(server, options, found);
   const measured = fleet.services.find(({ level }) => level !== undefined);
   const spanMs = longestActiveMs(fleet.services.map(({ activeMs = 0 }) => ({ activeMs })));
   const rows = services.map((service): Row => {
@@ -70,7 +81,7 @@ export async function reportServices(
         event ? summarize(event, range.toMs) : countedAs ? text`counted as ${value(countedAs)}` : "",
         options.showsTypes || level === undefined ? nameTypes(service.profileTypeIds).join(" ") : "",
       ],
-      ...(event && isCurrentRegression(event) && { tone: toneOf(event.finding) }),
+      ...(event && toneOfEvent(event) === "more" && { tone: "more" }),
     };
   });
   const trend = `>vs ${formatDuration(range.toMs - range.fromMs)} ago`;
@@ -80,23 +91,41 @@ export async function reportServices(
     blocks: [
       paragraph(`${plural(found.length, "service")}, ${describePeriod(range)}`),
       table("service", titles, rows, found.length),
-      ...outlierNotes(peers, range, limit),
+      ...services.flatMap((service) => anomalyNotes(service, range.toMs)),
       ...sourcesNote(fleet),
       ...pendingNote(fleet),
     ],
     link: server.link("services", { find: search, type, from: range.fromMs, to: range.toMs }),
     regressed: found.find(({ events }) => events.some(isCurrentRegression))?.serviceName,
-    data: { ...range, services, serviceCount: found.length, ...peers, pendingChecks: fleet.pendingChecks },
+    data: { ...range, services, serviceCount: found.length, pendingChecks: fleet.pendingChecks },
   };
 }
 
 /** Describes an event in a few words, such as "slower, +28% since 2.14.0". */
 function summarize(event: TypedEvent, nowMs: number): Text {
   const { finding, release, isOver, totalChange } = event;
-  const { headline, time } = describeEvent(event, typeOf(event), nowMs);
-  const when = time.replace(/^./u, (first) => first.toLowerCase());
-  if (event.type === "spike") return `${headline} ${when}`;
+  const when = timeOf(event, nowMs);
+  if (event.isAnomaly && !release) {
+    const size = totalChange > 0 ? `${Number((1 + totalChange).toPrecision(2))}×` : "new";
+    const verdict = isCodeChange(finding) && event.type !== "leak" ? `, ${verdictLabel(finding)}` : "";
+    return `${size} ${typeNoun(typeOf(event))} ${when}${finding?.verdict === "leak" ? ", memory leak" : verdict}`;
+  }
   if (!isCodeChange(finding)) return `${formatChange(totalChange)} ${when}, ${verdictLabel(finding)}`;
   const cause = release?.label && !isOver ? text`since ${value(shortVersion(release.version))}` : when;
   return text`${event.type === "leak" && !finding?.acceptance ? "memory " : ""}${verdictLabel(finding)} ${cause}`;
+}
+
+/** A row has no room for the levels and places of anomalies, so they follow the table. */
+function anomalyNotes({ serviceName, events }: Fleet["services"][number], nowMs: number): Block[] {
+  return events
+    .filter(({ isAnomaly }) => isAnomaly)
+    .slice(0, MAX_ANOMALIES)
+    .map((event) => ({
+      ...paragraph(`${describeEvent(event, typeOf(event), nowMs).time}.`, toneOfEvent(event)),
+      headline: text`${value(serviceName)}: ${sentence(describeAnomaly(event, typeOf(event)))}`,
+    }));
+}
+
+function timeOf(event: TypedEvent, nowMs: number): string {
+  return describeEvent(event, typeOf(event), nowMs).time.replace(/^./u, (first) => first.toLowerCase());
 }

@@ -35,7 +35,6 @@ const ANALYSES = {
   listTopFunctions: analysisQuery(analyses.listTopFunctions, fetchTopFunctionsTask),
   getLabelTotals: analysisQuery(analyses.getLabelTotals, fetchLabelTotalsTask),
   getGroupTotals,
-  listOutliers: async () => ({}),
 };
 
 type AddonMethods = Omit<typeof analyses, keyof typeof ANALYSES>;

@@ -11,7 +11,7 @@ import {
   summarizeChange,
   summarizeLevel,
   summarizeRegressions,
-  withFindings,
+  withAllEvents,
 } from "../services/service-rows.ts";
 
 const CPU = profileType(CPU_TYPE_ID);
@@ -106,9 +106,8 @@ it.each<[string, boolean, Partial<ServiceChanges>, ChangeEvent?]>([
   ["that leaks", false, { events: [] }, RELEASED],
 ])("a release %s gets a note of its own: %s", (...[, want, changes, leak]) => {
   const range = { fromMs: at(10), toMs: at(14) };
-  expect(unmentionedRelease({ releases: [RELEASE], ...changes }, leak ? [leak] : [], range)).toBe(
-    want ? RELEASE : undefined,
-  );
+  const { releases = [RELEASE], events = [] } = changes;
+  expect(unmentionedRelease(releases, leak ? [leak] : events, range)).toBe(want ? RELEASE : undefined);
 });
 
 describe("findings", () => {
@@ -183,24 +182,21 @@ describe("the list of services", () => {
       type: "leak",
       finding: { ...SLOWER, verdict: "leak", change: 0.9 },
     };
-    const { rows, others } = withFindings(mixed, [{ serviceName: "cache", typeId: HEAP_ID, event }]);
+    const { rows, others } = withAllEvents(mixed, [
+      ...mixed.rows.flatMap(({ listed }) => listed),
+      { serviceName: "cache", typeId: HEAP_ID, event, points: [] },
+    ]);
     expect(sortRows(rows, "delta").map(({ serviceName }) => serviceName)).toEqual(["cache", "go", "node"]);
     expect(others).toEqual([]);
     expect(summarizeRegressions(rows)).toBe("1 service got slower. 1 service leaks memory.");
   });
 
-  it("shows a cause once if another type tells it better", () => {
-    const finding = { ...SLOWER, verdict: "leak" as const, otherProfileTypeIds: [CPU_TYPE_ID] };
-    const found = { serviceName: "shop", typeId: HEAP_ID, event: { ...RELEASED, finding } };
-    const { rows } = withFindings(overviewOf({ shop: { events: [RELEASED, STEP] } }), [found]);
-    expect(rows).toMatchObject([{ findings: [found], events: [STEP] }]);
-  });
-
-  it("keeps a finding among a row's events if other types only echo it", () => {
-    const event = { ...RELEASED, finding: { ...SLOWER, otherProfileTypeIds: [HEAP_ID] } };
-    const found = { serviceName: "shop", typeId: CPU_TYPE_ID, event };
-    const { rows } = withFindings(overviewOf({ shop: { events: [RELEASED, STEP] } }), [found]);
-    expect(rows).toMatchObject([{ findings: [], events: [event, STEP] }]);
+  it("shows the events of all types in place of a row's own, an anomaly before a smaller change", () => {
+    const step = { serviceName: "shop", typeId: CPU_TYPE_ID, event: STEP, points: [] };
+    const leak = { ...step, typeId: HEAP_ID, event: { ...STEP, isAnomaly: true }, points: [1, 2] };
+    const { rows } = withAllEvents(overviewOf({ shop: { events: [RELEASED] } }), [step, leak]);
+    expect(rows[0]?.listed).toEqual([leak]);
+    expect(summarizeRegressions(rows)).toBe("1 service has an anomaly.");
   });
 
   it("puts regressions first, then events, then services that moved against the others, then large ones", () => {

@@ -1,22 +1,21 @@
-import type { OutlierReport, ServiceChanges } from "@hearth/findings";
-import { kindOf } from "@hearth/findings/checked-types";
-import { fetchFilteredChanges, scopeSelector } from "@hearth/reports/text/filtered-changes";
-import { isEquivalentType, profileType, type ProfileType } from "@hearth/reports/text/profile-types";
+import type { ServiceChanges } from "@hearth/findings";
+import { fetchFilteredChanges } from "@hearth/reports/text/filtered-changes";
+import { profileType, type ProfileType } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 import { useRef } from "preact/hooks";
 
 import { analysis } from "../api/client.ts";
 import { pendingLoads, useQuery, type Query } from "../api/use-query.ts";
 import { useStore } from "../browser/store.ts";
-import type { OtherFinding } from "./other-findings.ts";
+import { type ListedEvent, listedEventsOf } from "./listed-events.ts";
 
 export interface Changes extends Partial<ServiceChanges> {
   readonly type: ProfileType;
   readonly pendingChecks: number;
 }
 
-export interface OtherFindings {
-  readonly findings: readonly OtherFinding[];
+export interface AllEvents {
+  readonly events: readonly ListedEvent[];
   readonly pendingChecks: number;
 }
 
@@ -34,7 +33,9 @@ export function useChanges(
   { fromMs, toMs }: TimeRange,
   filters = "",
 ): FindingsQuery<Changes> {
-  const request = { serviceName, profileTypeId: typeId, start: fromMs, end: toMs };
+  // A page of CPU time gets the places from `useAllEvents`.
+  const skipPlaces = profileType(typeId).isCpu;
+  const request = { serviceName, profileTypeId: typeId, start: fromMs, end: toMs, skipPlaces };
   return useFindingsQuery(["service changes", request, filters], async (skipChecks, signal) => {
     const { services, pendingChecks } = await fetchFilteredChanges(
       { serviceName, filters },
@@ -47,8 +48,6 @@ export function useChanges(
 export interface FindingScope {
   /** The type that the view shows. */
   readonly type: ProfileType;
-  /** The types that have profiles. */
-  readonly typeIds: readonly string[];
   readonly range: TimeRange;
   /** By default, all services are covered. */
   readonly serviceName?: string;
@@ -57,49 +56,24 @@ export interface FindingScope {
 }
 
 /**
- * Loads the regressions in profile types other than CPU time, such as leaks and more waiting. Pages
- * show CPU time by default, so that is where they mention these regressions. If the page shows
- * another type, nothing is loaded.
+ * Loads the events of all profile types and places, with one for each incident. Pages show CPU time
+ * by default, so that is where they list these. If the page shows another type, nothing is loaded.
  */
-export function useOtherFindings(scope: FindingScope | undefined): FindingsQuery<OtherFindings> {
-  const isCpu = (id: string): boolean => profileType(id).isCpu;
-  const isNeeded = scope?.type.isCpu && scope.typeIds.some((id) => kindOf(id) && !isCpu(id));
+export function useAllEvents(scope: FindingScope | undefined): FindingsQuery<AllEvents> {
   const { serviceName = "", filters = "" } = scope ?? {};
-  const request = { serviceName, start: scope?.range.fromMs, end: scope?.range.toMs, skipLevels: true };
-  return useFindingsQuery(
-    isNeeded ? ["other findings", request, filters] : undefined,
+  const [start, end] = [scope?.range.fromMs, scope?.range.toMs];
+  const request = { serviceName, start, end, skipLevels: true, includePoints: serviceName === "" };
+  const query = useFindingsQuery(
+    scope?.type.isCpu ? ["all events", request, filters] : undefined,
     async (skipChecks, signal) => {
       const { services, pendingChecks } = await fetchFilteredChanges(
         { serviceName, filters },
         (labelSelector) => analysis("listChanges", { ...request, labelSelector, skipChecks }, signal),
       );
-      const findings = services.flatMap(({ serviceName, profileTypeId: typeId, events: [event] }) => {
-        const isOther = !isCpu(typeId) || event?.finding?.otherProfileTypeIds?.length;
-        return event && isOther && !event.isOver ? { serviceName, typeId, event } : [];
-      });
-      return { findings, pendingChecks };
+      return { events: services.flatMap((each) => listedEventsOf(each)), pendingChecks };
     },
   );
-}
-
-/** Loads the instances whose usage differs from their peers'. CPU views show heap outliers too. */
-export function useOutliers(scope: Omit<FindingScope, "typeIds"> | undefined): Query<OutlierReport> {
-  const { type, range, serviceName = "", filters = "" } = scope ?? {};
-  const request = {
-    labelSelector: scopeSelector({ serviceName, filters }),
-    start: range?.fromMs,
-    end: range?.toMs,
-  };
-  const query = useQuery(
-    scope && ["outliers", request],
-    (signal) => analysis("listOutliers", request, signal),
-    { isBackground: true },
-  );
-  if (!query.data || !type || type.isCpu) return query;
-  const outliers = query.data.outliers.filter(({ profileTypeId }) =>
-    isEquivalentType(profileTypeId, type.id),
-  );
-  return { ...query, data: { ...query.data, outliers } };
+  return scope?.type.isCpu ? query : { ...query, data: undefined };
 }
 
 /**

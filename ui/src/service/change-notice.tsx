@@ -4,22 +4,23 @@ import type { Params } from "@hearth/reports/text/address";
 import {
   describeCoincidence,
   describeEvent,
+  describeOtherTypes,
+  paramsOfAnomaly,
+  toneOfEvent,
   sidesOfEvent,
   sidesOfRelease,
   unmentionedRelease,
-  windowOfSpike,
 } from "@hearth/reports/text/events";
 import { profileType, typeParam } from "@hearth/reports/text/profile-types";
 import { formatTime } from "@hearth/reports/text/times";
 import { shortVersion, toneOf, type Tone } from "@hearth/reports/text/verdicts";
 import type { ComponentChildren, VNode } from "preact";
 
-import { linkTo, linkWith } from "../address/router.ts";
+import { linkTo } from "../address/router.ts";
 import { ExplanationFields } from "../changes/explanation-fields.tsx";
 import { CheckStatus, CommitsLink, LineLink, lineLinks, Sentence } from "../changes/finding-text.tsx";
-import { withoutReportedEvents } from "../changes/other-findings.ts";
-import { OutlierLink } from "../changes/outlier-link.tsx";
-import { useOtherFindings, useOutliers } from "../changes/use-changes.ts";
+import { mostUrgent } from "../changes/listed-events.ts";
+import { useAllEvents } from "../changes/use-changes.ts";
 import { Icon } from "../controls/icon.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
 import { useNow } from "../time/use-time-range.ts";
@@ -31,53 +32,34 @@ interface TypedProps extends ServiceProps {
   readonly typeId: string;
 }
 
-/**
- * Describes regressions in other profile types, the most important event (a change in usage) with
- * its finding (the verdict on the code), the newest release, and an instance unlike its peers.
- */
+/** Describes a service's most urgent events with their verdicts, and its newest release. */
 export function ChangeNotice({ service }: ServiceProps): VNode {
   const { name, range, changes, rangeTotals } = service;
   const totals = rangeTotals.data;
-  const other = useOtherFindings(
-    totals && {
-      type: totals.type,
-      typeIds: totals.typeIds,
-      range,
-      serviceName: name,
-      filters: service.matchers,
-    },
-  );
-  const peers = useOutliers(
+  const all = useAllEvents(
     totals && { type: totals.type, range, serviceName: name, filters: service.matchers },
+  );
+  const typeId = changes.data?.type.id ?? "";
+  const own = (changes.data?.events ?? []).map((event) => ({ serviceName: name, typeId, event, points: [] }));
+  const listed = mostUrgent(all.data?.events ?? own);
+  const release = unmentionedRelease(
+    changes.data?.releases,
+    listed.map(({ event }) => event),
+    range,
   );
   // The explanation of the peak replaces the notices that name no function or release.
   const isExplained = service.peak.data?.difference !== undefined;
-  const outlier = isExplained ? undefined : peers.data?.outliers[0];
-  const findings = other.data?.findings ?? [];
-  const typeId = changes.data?.type.id ?? "";
-  const [event] = withoutReportedEvents(changes.data?.events ?? [], typeId, findings);
-  const release = unmentionedRelease(
-    changes.data ?? {},
-    findings.map((each) => each.event),
-    range,
+  const shown = listed.filter(
+    ({ event, typeId: id }) =>
+      !isExplained || id !== typeId || isCodeChange(event.finding) || event.coincidingRelease,
   );
   return (
     <div class="change-notices">
-      {findings.map((each) => (
-        <EventNotice key={each.typeId} service={service} {...each} />
+      {shown.map((each) => (
+        <EventNotice key={`${each.typeId} ${each.event.timeMs}`} service={service} {...each} />
       ))}
-      {event && (!isExplained || isCodeChange(event.finding) || event.coincidingRelease) && (
-        <EventNotice service={service} typeId={typeId} event={event} />
-      )}
       {release && <ReleaseNotice service={service} typeId={typeId} release={release} />}
-      {outlier && (
-        <div class="change-notice outlier" data-tone="more">
-          <p>
-            <OutlierLink outlier={outlier} />
-          </p>
-        </div>
-      )}
-      <CheckStatus queries={[changes, other]} />
+      <CheckStatus queries={[changes, all]} />
     </div>
   );
 }
@@ -100,14 +82,15 @@ function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeE
   const { service, typeId } = props;
   const { finding, release } = event;
   const { headline, detail, time } = describeEvent(event, profileType(typeId), useNow());
-  const tone = toneOf(finding);
+  const anomaly = event.isAnomaly && !release && paramsOfAnomaly(event, service.range, service.matchers);
   // A leak that a scan has found was not compared with anything, so it has only a cause.
   const cause = isCodeChange(finding) && !finding?.explanation ? finding?.causes[0] : undefined;
   return (
     <Notice
       {...props}
-      tone={event.isOver ? "quiet" : tone}
+      tone={toneOfEvent(event)}
       sides={sidesOfEvent(event, service.range, service.matchers)}
+      anomaly={anomaly || undefined}
       release={release}
       explanation={finding?.explanation}
     >
@@ -117,12 +100,7 @@ function EventNotice({ event, ...props }: TypedProps & { readonly event: ChangeE
       <br />
       <Sentence text={`${time}. ${detail}`} />{" "}
       {cause && <LineLink service={service.name} typeId={typeId} cause={cause} version={release?.version} />}
-      {event.type === "spike" && (
-        <a class="link" href={linkWith(windowOfSpike(event))}>
-          Explain this spike
-        </a>
-      )}
-      {describeCoincidence(event)}
+      {describeCoincidence(event)} {describeOtherTypes(event)}
       <CommitsLink finding={finding} />
       {isRegression(finding) && !event.isOver && (
         <AcceptanceNote
@@ -158,24 +136,38 @@ function ReleaseNotice({ release, ...props }: TypedProps & { readonly release: R
 interface NoticeProps extends TypedProps {
   readonly tone: Tone;
   readonly sides: Params;
+  /** If these are given, the button explains an anomaly on this page, and opens no comparison. */
+  readonly anomaly?: Params | undefined;
   readonly release: Release | undefined;
   readonly explanation: ChangeExplanation | undefined;
   readonly children: ComponentChildren;
 }
 
-function Notice({ service, typeId, tone, sides, release, explanation, children }: NoticeProps): VNode {
+function Notice({
+  service,
+  typeId,
+  tone,
+  sides,
+  anomaly,
+  release,
+  explanation,
+  children,
+}: NoticeProps): VNode {
+  const page = { service: service.name, type: typeParam(typeId) };
   return (
     <div class="change-notice" data-tone={tone}>
       <p>{children}</p>
       <a
         class="button"
-        href={linkTo("compare", { service: service.name, type: typeParam(typeId), ...sides })}
+        href={anomaly ? linkTo("service", { ...page, ...anomaly }) : linkTo("compare", { ...page, ...sides })}
       >
         <Icon name="compare" />
         <span class="cut">
-          {release?.label
-            ? `Compare ${shortVersion(release.previousVersion)} with ${shortVersion(release.version)}`
-            : "Compare with the time before"}
+          {anomaly
+            ? "Explain this"
+            : release?.label
+              ? `Compare ${shortVersion(release.previousVersion)} with ${shortVersion(release.version)}`
+              : "Compare with the time before"}
         </span>
       </a>
       {/* The page has room for one explanation, and that of the graph comes first. */}

@@ -1,4 +1,4 @@
-import type { ChangeReport, Outlier, ServiceChanges } from "@hearth/findings";
+import type { ChangeReport, ServiceChanges } from "@hearth/findings";
 import { NAMESPACE_LABELS } from "@hearth/labels/identity";
 import { commonTypeId } from "@hearth/labels/known-types";
 import { languageOf, SENDER_LABELS } from "@hearth/labels/sender-labels";
@@ -13,7 +13,7 @@ import {
 import type { TimeRange } from "@hearth/reports/text/time-range";
 
 import { analysis, fetchLabelSets } from "../api/client.ts";
-import type { OtherFinding } from "../changes/other-findings.ts";
+import { type ListedEvent, listedEventsOf, mostUrgent } from "../changes/listed-events.ts";
 
 /** Smaller changes count as noise, and get no color. */
 export const MIN_CHANGE = 0.05;
@@ -28,9 +28,8 @@ export interface ServiceInfo {
 export interface ServiceRow extends ServiceInfo, ServiceChanges {
   /** The profile type that the numbers belong to. */
   readonly typeId: string;
-  /** Ongoing regressions in other profile types, such as a leak. */
-  readonly findings?: readonly OtherFinding[];
-  readonly outliers?: readonly Outlier[];
+  /** The events to show, in any profile type, the most urgent one first. */
+  readonly listed: readonly ListedEvent[];
 }
 
 export interface Overview {
@@ -47,8 +46,6 @@ export interface LoadedOverview extends Overview {
   readonly type: ProfileType;
   /** The types to offer. Of several that measure the same thing, only one is listed. */
   readonly typeIds: readonly string[];
-  /** Every type that has profiles. */
-  readonly allTypeIds: readonly string[];
   readonly range: TimeRange;
   /** The number of checks for regressions that have not run yet or have failed. */
   readonly pendingChecks: number;
@@ -88,8 +85,9 @@ export function buildOverview(
   for (const [typeId, report] of reports) {
     for (const changes of report.services) {
       const name = changes.serviceName;
-      if (!rows.get(name)?.level)
-        rows.set(name, { description: "", typeIds: [], ...infos.get(name), ...changes, typeId });
+      if (rows.get(name)?.level) continue;
+      const listed = mostUrgent(listedEventsOf(changes, typeId));
+      rows.set(name, { description: "", typeIds: [], ...infos.get(name), ...changes, typeId, listed });
     }
   }
   const [first] = reports.values();
@@ -137,7 +135,6 @@ export async function fetchOverview(
     ...buildOverview(services, new Map(reports)),
     type: profileType(typeId),
     typeIds: ids.filter((id) => ids.find((other) => isEquivalentType(id, other)) === id),
-    allTypeIds: available,
     range,
     pendingChecks: reports.reduce((sum, [, { pendingChecks }]) => sum + pendingChecks, 0),
   };
@@ -149,7 +146,9 @@ function fetchReport(
   signal: AbortSignal,
 ): Promise<ChangeReport> {
   const request = { profileTypeId, labelSelector: "{}", start: range.fromMs, end: range.toMs };
-  return analysis("listChanges", { ...request, includePoints: true, skipChecks }, signal);
+  // A page of CPU time gets the places from `useAllEvents`, after its list has appeared.
+  const skipPlaces = profileType(profileTypeId).isCpu;
+  return analysis("listChanges", { ...request, includePoints: true, skipChecks, skipPlaces }, signal);
 }
 
 async function fetchServices(range: TimeRange, signal: AbortSignal): Promise<ServiceInfo[]> {

@@ -1,13 +1,9 @@
-import type { OutlierReport } from "@hearth/findings";
 import { EBPF_FILTER, OMITTED_EBPF } from "@hearth/reports/text/ebpf";
 import { shortServiceName } from "@hearth/reports/text/names";
 import { plural } from "@hearth/reports/text/numbers";
-import { describeComparedTime } from "@hearth/reports/text/outliers";
 import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
-import type { Query } from "../api/use-query.ts";
-import { useNow } from "../time/use-time-range.ts";
 import type { LoadedOverview, Overview, ServiceInfo, ServiceRow } from "./overview.ts";
 import { serviceLink } from "./service-rows.ts";
 
@@ -18,25 +14,15 @@ interface NotesProps {
   /** The rows on screen. `others` are the matching services that lack the table's profile type. */
   readonly rows: readonly ServiceRow[];
   readonly others: readonly ServiceInfo[];
-  readonly outliers: Query<OutlierReport>;
 }
 
 /** The footnotes of the table: services that it omits, and missing labels. */
-export function ServiceNotes({
-  overview: { type, replacedEbpf },
-  rows,
-  others,
-  outliers,
-}: NotesProps): VNode {
-  const nowMs = useNow();
-  const comparedFromMs = outliers.data?.comparedFromMs ?? 0;
+export function ServiceNotes({ overview: { type, replacedEbpf }, rows, others }: NotesProps): VNode {
   const unnamed = [...rows, ...others].find(({ serviceName }) => serviceName.startsWith("unknown_service"));
   return (
     <>
       <OtherServices services={others} typeName={type.name} />
       {replacedEbpf.length > 0 && <ReplacedEbpf replaced={replacedEbpf} />}
-      {comparedFromMs > 0 && <p class="services-note">{describeComparedTime(comparedFromMs, nowMs)}</p>}
-      {outliers.error && <p class="services-note">Instances could not be compared with their peers.</p>}
       <UnversionedServices rows={rows} />
       {unnamed && <NamingAdvice name={unnamed.serviceName} />}
     </>

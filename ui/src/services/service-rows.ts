@@ -1,12 +1,13 @@
-import type { Finding, Outlier, ServiceChanges } from "@hearth/findings";
+import type { Finding, ServiceChanges } from "@hearth/findings";
 import { notability } from "@hearth/findings/ranking";
-import { isOpen } from "@hearth/findings/verdicts";
+import { isOpen, isRegression } from "@hearth/findings/verdicts";
+import { urgencyOf } from "@hearth/reports/text/events";
 import { compareNames, shortServiceName } from "@hearth/reports/text/names";
 import { plural } from "@hearth/reports/text/numbers";
 import { typeParam, type ProfileType } from "@hearth/reports/text/profile-types";
 
 import { linkTo } from "../address/router.ts";
-import { withoutReportedEvents, type OtherFinding } from "../changes/other-findings.ts";
+import { type ListedEvent, mostUrgent } from "../changes/listed-events.ts";
 import { MIN_CHANGE, type Overview, type ServiceInfo, type ServiceRow } from "./overview.ts";
 
 /** A change of this fraction, relative to the median of all services, gets the strongest color. */
@@ -34,38 +35,24 @@ const GROUP_NAMES = new Map([
 ]);
 
 /**
- * Adds outliers (instances unlike their peers) and findings (here, regressions in other profile
- * types) to their services' rows. A service with one of them that lacks the page's profile type
- * gets a row without numbers.
+ * Replaces the rows' events with those of all profile types, once these are known. A service that has
+ * one, but lacks the page's profile type, gets a row without numbers.
  */
-export function withFindings(
+export function withAllEvents(
   { rows, others }: Overview,
-  all: readonly OtherFinding[],
-  allOutliers: readonly Outlier[] = [],
+  all: readonly ListedEvent[] | undefined,
 ): Pick<Overview, "rows" | "others"> {
+  if (!all) return { rows, others };
   const byService = Map.groupBy(all, ({ serviceName }) => serviceName);
-  const outliersOf = Map.groupBy(allOutliers, ({ serviceName }) => serviceName);
+  const listedOf = ({ serviceName }: ServiceInfo): ListedEvent[] =>
+    mostUrgent(byService.get(serviceName) ?? []);
   const added = others.flatMap((info): ServiceRow | [] => {
-    const findings = byService.get(info.serviceName) ?? [];
-    const outliers = outliersOf.get(info.serviceName) ?? [];
-    const typeId = findings[0]?.typeId ?? outliers[0]?.profileTypeId;
-    return typeId ? { ...NO_CHANGES, ...info, typeId, findings, outliers } : [];
-  });
-  const completed = rows.map((row) => {
-    const findings = byService.get(row.serviceName) ?? [];
-    // A finding of the row's own type stays among its events (changes in usage), which decide the
-    // row's numbers and rank.
-    const own = findings.filter(({ typeId }) => typeId === row.typeId);
-    return {
-      ...row,
-      outliers: outliersOf.get(row.serviceName) ?? [],
-      findings: findings.filter((each) => !own.includes(each)),
-      events: [...own.map(({ event }) => event), ...withoutReportedEvents(row.events, row.typeId, findings)],
-    };
+    const listed = listedOf(info);
+    return listed[0] ? { ...NO_CHANGES, ...info, typeId: listed[0].typeId, listed } : [];
   });
   return {
-    rows: [...completed, ...added],
-    others: others.filter(({ serviceName }) => !byService.has(serviceName) && !outliersOf.has(serviceName)),
+    rows: [...rows.map((row) => ({ ...row, listed: listedOf(row) })), ...added],
+    others: others.filter(({ serviceName }) => !byService.has(serviceName)),
   };
 }
 
@@ -90,7 +77,7 @@ export function sortRows(rows: readonly ServiceRow[], order: string): ServiceRow
   if (order === "level") return byUse;
   const isNotable = notability(rows);
   const { notable = [], rest = [] } = Object.groupBy(byUse, (row) =>
-    isNotable(row) || regressionsOf(row).length > 0 || row.outliers?.length ? "notable" : "rest",
+    isNotable(row) || urgencyOf(row.listed[0]?.event) > 1 ? "notable" : "rest",
   );
   return [...notable.sort((a, b) => rankOf(b) - rankOf(a) || movementOf(b) - movementOf(a)), ...rest];
 }
@@ -141,14 +128,19 @@ export function summarizeChange({ rows, fleetChange }: Overview, type: ProfileTy
   return `${sentence}. Most services use ${trend}; colors show which ones differ from that trend.`;
 }
 
-/** Counts the current regressions, as in "2 services got slower. 1 service leaks memory.". */
+/** Counts what needs attention now, as in "2 services got slower. 1 service has an anomaly.". */
 export function summarizeRegressions(rows: readonly ServiceRow[]): string {
   const [slowerCount, leakCount] = ["slower", "leak"].map(
     (verdict) => rows.filter((row) => regressionsOf(row).some((each) => each.verdict === verdict)).length,
   ) as [number, number];
+  const anomalyCount = rows.filter(
+    ({ listed: [first] }) =>
+      first?.event.isAnomaly && !first.event.isOver && !isRegression(first.event.finding),
+  ).length;
   return [
     slowerCount > 0 && `${plural(slowerCount, "service")} got slower.`,
     leakCount > 0 && `${plural(leakCount, "service leaks", "services leak")} memory.`,
+    anomalyCount > 0 && `${plural(anomalyCount, "service has", "services have")} an anomaly.`,
   ]
     .filter(Boolean)
     .join(" ");
@@ -163,30 +155,26 @@ export function groupTypes(typeIds: readonly string[]): Map<string, string[]> {
 }
 
 /** Returns the findings that make a service slower or leak right now. */
-function regressionsOf({ events: [event], findings = [] }: ServiceRow): Finding[] {
-  return [event, ...findings.map((each) => each.event)].flatMap((each) =>
-    each?.finding && !each.isOver && isOpen(each.finding) ? each.finding : [],
+function regressionsOf({ listed }: ServiceRow): Finding[] {
+  return listed.flatMap(({ event: { finding, isOver } }) =>
+    finding && !isOver && isOpen(finding) ? finding : [],
   );
 }
 
-/** Ranks regressions highest, then outliers, other rises, falls, and events that are over. */
-function rankOf(row: ServiceRow): number {
-  const [event] = row.events;
-  if (regressionsOf(row).length > 0) return 5;
-  if (row.outliers?.length) return 4;
-  if (!event) return 0;
-  if (event.isOver) return 1;
-  return event.totalChange > 0 ? 3 : 2;
+/** Ranks regressions highest, then anomalies, other rises, falls, and changes that are over. */
+function rankOf({ listed }: ServiceRow): number {
+  const event = listed[0]?.event;
+  const direction = !event || event.isOver ? 0 : event.totalChange < 0 ? 1 : 2;
+  return 3 * urgencyOf(event) + direction;
 }
 
 function movementOf(row: ServiceRow): number {
-  const {
-    events: [event],
-    changeAgainstFleet = 0,
-    previousLevel = 0,
-  } = row;
+  const { listed, changeAgainstFleet = 0, previousLevel = 0 } = row;
+  const event = listed[0]?.event;
   const [regression] = regressionsOf(row);
   if (regression) return regression.change;
+  // Anomalies may have different units.
+  if (event?.isAnomaly) return event.after.level / event.before.level;
   if (event) return Math.abs(event.after.level - event.before.level);
   return heatOf(row) === 0 ? 0 : Math.abs(changeAgainstFleet * previousLevel);
 }

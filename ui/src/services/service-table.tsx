@@ -2,21 +2,22 @@ import { NO_PROFILES } from "@hearth/analysis";
 import type { ChangeEvent, Release } from "@hearth/findings";
 import { kindOf } from "@hearth/findings/checked-types";
 import { longestActiveMs } from "@hearth/findings/ranking";
-import { isCodeChange } from "@hearth/findings/verdicts";
+import { isCodeChange, isRegression } from "@hearth/findings/verdicts";
 import {
   describeCoincidence,
   describeEvent,
+  paramsOfAnomaly,
+  toneOfEvent,
   sidesOfEvent,
   sidesOfRelease,
   unmentionedRelease,
-  windowOfSpike,
 } from "@hearth/reports/text/events";
 import { shortServiceName } from "@hearth/reports/text/names";
 import { formatChange, formatSigned, plural } from "@hearth/reports/text/numbers";
 import { isEquivalentType, profileType, typeParam } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 import { describeActivity, formatDuration, formatTime } from "@hearth/reports/text/times";
-import { describeAcceptance, shortVersion, toneOf, upgradeOf } from "@hearth/reports/text/verdicts";
+import { describeAcceptance, shortVersion, upgradeOf } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
@@ -25,16 +26,12 @@ import { useIsPhone } from "../browser/layout.ts";
 import { Store, useStore } from "../browser/store.ts";
 import { LineLink, Sentence } from "../changes/finding-text.tsx";
 import { Sparkline } from "../chart/sparkline.tsx";
-import { onDemand } from "../controls/on-demand.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import { MIN_CHANGE, type LoadedOverview, type ServiceRow } from "./overview.ts";
 import { canCompare, groupTypes, heatOf, matchesSearch, serviceLink, sortRows } from "./service-rows.ts";
 
-const OutlierLink = onDemand(async () => (await import("../changes/outlier-link.tsx")).OutlierLink);
-
 /** More rows would make typing in the search field sluggish. */
 const INITIAL_ROWS = 100;
-const MAX_OUTLIERS = 3;
 
 /**
  * Services with a smaller share would be too narrow in {@link ShareBar}, so it draws them as one.
@@ -166,19 +163,20 @@ function SortHeader({ order, label }: { readonly order: string; readonly label: 
 
 function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }): VNode {
   const { type, range } = overview;
-  const {
-    serviceName,
-    typeId,
-    findings = [],
-    events: [event],
-  } = row;
+  const { serviceName, typeId, listed } = row;
   const hasType = isEquivalentType(typeId, type.id);
   const link = serviceLink(row);
   const release = unmentionedRelease(
-    row,
-    findings.map((each) => each.event),
+    row.releases,
+    listed.map(({ event }) => event),
     range,
   );
+  const anomaly = listed.find(({ event }) => event.isAnomaly || isRegression(event.finding));
+  // The row's own chart has the previous period too, so it is kept if it shows the same line.
+  const own =
+    anomaly && (anomaly.event.place || !isEquivalentType(anomaly.typeId, typeId) || !hasType)
+      ? anomaly
+      : undefined;
   const hasTrend = [...row.points, ...row.previousPoints].some((level) => level !== NO_PROFILES);
   const open = ({ target }: Event): void => {
     hoveredService.set("");
@@ -193,7 +191,14 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
         <small class="quiet cut">{row.description}</small>
       </td>
       <td>
-        {hasTrend ? (
+        {own ? (
+          <>
+            <Sparkline values={withGaps(own.points)} previous={[]} />
+            <small class="quiet cut">
+              {[profileType(own.typeId).name, own.event.place?.values[0]].filter(Boolean).join(" · ")}
+            </small>
+          </>
+        ) : hasTrend ? (
           <Sparkline
             values={withGaps(row.points)}
             previous={row.previousLevel === undefined ? [] : withGaps(row.previousPoints)}
@@ -208,17 +213,16 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
       </td>
       <td class="column-delta">{hasType && <PeriodChange overview={overview} row={row} />}</td>
       <td class="column-event">
-        {row.outliers?.slice(0, MAX_OUTLIERS).map((outlier) => (
-          <div class="event more outlier">
-            <OutlierLink outlier={outlier} />
-          </div>
+        {listed.map((each) => (
+          <EventSummary
+            key={`${each.typeId} ${each.event.timeMs}`}
+            {...each}
+            service={serviceName}
+            range={range}
+          />
         ))}
-        {findings.map((each) => (
-          <EventSummary key={each.typeId} {...each} service={serviceName} range={range} />
-        ))}
-        {event && <EventSummary service={serviceName} typeId={typeId} event={event} range={range} />}
         {release && <ReleaseSummary service={serviceName} typeId={typeId} release={release} range={range} />}
-        {!event && row.hasRecurringSpikes && <span class="quiet">Recurring spikes</span>}
+        {listed.length === 0 && row.hasRecurringSpikes && <span class="quiet">Recurring spikes</span>}
       </td>
       <td class="quiet cut hide-medium">
         {Array.from(groupTypes(row.typeIds), ([name, ids], i) => (
@@ -272,18 +276,17 @@ function EventSummary({
   range,
 }: SummaryProps & { readonly event: ChangeEvent }): VNode {
   const { headline, detail, time } = describeEvent(event, profileType(typeId), useNow());
-  const tone = toneOf(event.finding);
   const cause = isCodeChange(event.finding) ? event.finding?.causes[0] : undefined;
-  const isCauseInHeadline = event.finding?.verdict === "leak";
+  const isBlamed = event.release !== undefined || !event.isAnomaly;
+  const isCauseInHeadline = isBlamed && event.finding?.verdict === "leak";
   // A leak's size is in its second sentence.
-  const note = event.type === "leak" ? detail : describeCoincidence(event);
+  const note = isCauseInHeadline ? detail : describeCoincidence(event);
   const page = { service, type: typeParam(typeId) };
-  const link =
-    event.type === "spike"
-      ? linkTo("service", { ...page, ...windowOfSpike(event) })
-      : linkTo("compare", { ...page, ...sidesOfEvent(event, range) });
+  const link = isBlamed
+    ? linkTo("compare", { ...page, ...sidesOfEvent(event, range) })
+    : linkTo("service", { ...page, ...paramsOfAnomaly(event, range) });
   return (
-    <div class={`event ${event.isOver ? "quiet" : tone}`}>
+    <div class={`event ${toneOfEvent(event)}`}>
       <a class="link" href={link} title="See which code is responsible">
         <Sentence text={headline} />
       </a>
@@ -298,7 +301,8 @@ function EventSummary({
             <LineLink service={service} typeId={typeId} cause={cause} version={event.release?.version} />
           </>
         ) : (
-          detail && <Sentence text={` · ${detail}`} />
+          // The page behind the link explains an anomaly better than a verdict without blame does.
+          isBlamed && detail && <Sentence text={` · ${detail}`} />
         )}
       </small>
       {note && <small>{note}</small>}

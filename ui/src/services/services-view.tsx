@@ -5,7 +5,7 @@ import { useAddress } from "../address/router.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
 import { every } from "../browser/clock.ts";
 import { CheckStatus } from "../changes/finding-text.tsx";
-import { useFindingsQuery, useOtherFindings, useOutliers } from "../changes/use-changes.ts";
+import { useAllEvents, useFindingsQuery } from "../changes/use-changes.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { Pane } from "../controls/pane.tsx";
 import { advanceNow, useRangeText, useTimeRange } from "../time/use-time-range.ts";
@@ -35,28 +35,18 @@ function ServiceList(): VNode {
   const query = useFindingsQuery(["services", typeId, range], (skipChecks, signal) =>
     fetchOverview(typeId, { range, skipChecks }, signal),
   );
-  // Regressions in other profile types are loaded after the list, so that they don't delay it.
-  const other = useOtherFindings(
-    query.data && { type: query.data.type, typeIds: query.data.allTypeIds, range: query.data.range },
-  );
-  const outliers = useOutliers(query.data);
-  const isChecking = query.isChecking || other.isChecking;
-  const status = <CheckStatus queries={[query, other]} />;
+  // The events of all types and places are loaded after the list, so that they don't delay it.
+  const all = useAllEvents(query.data);
+  const isChecking = query.isChecking || all.isChecking;
+  const status = <CheckStatus queries={[query, all]} />;
   const refreshMs = Math.max(MIN_REFRESH_MS, (range.toMs - range.fromMs) / REFRESHES_PER_RANGE);
-  const shouldRefresh = useRangeText().to === "now" && !query.isLoading && !isChecking && !outliers.isLoading;
+  const shouldRefresh = useRangeText().to === "now" && !query.isLoading && !isChecking && !all.isLoading;
   useEffect(() => (shouldRefresh ? every(refreshMs, advanceNow) : undefined), [shouldRefresh, refreshMs]);
   return (
     <>
       {!query.data && <h1 class="sr">Services</h1>}
       <Pane class="page" query={query}>
-        {(overview) => (
-          <Services
-            overview={overview}
-            findings={other.data?.findings ?? []}
-            outliers={outliers}
-            status={status}
-          />
-        )}
+        {(overview) => <Services overview={overview} events={all.data?.events} status={status} />}
       </Pane>
       <ArrivalsStrip />
     </>

@@ -1,11 +1,9 @@
-import type { OutlierReport } from "@hearth/findings";
 import { isEquivalentType, typeParam } from "@hearth/reports/text/profile-types";
 import { formatDuration } from "@hearth/reports/text/times";
 import type { VNode } from "preact";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
-import type { Query } from "../api/use-query.ts";
-import type { OtherFinding } from "../changes/other-findings.ts";
+import type { ListedEvent } from "../changes/listed-events.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { EmptyState } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
@@ -22,7 +20,7 @@ import {
   summarizeChange,
   summarizeLevel,
   summarizeRegressions,
-  withFindings,
+  withAllEvents,
 } from "./service-rows.ts";
 import { ServiceTable, ShareBar } from "./service-table.tsx";
 
@@ -34,16 +32,15 @@ const ServiceNotes = onDemand(async () => (await import("./service-notes.tsx")).
 
 interface ServicesProps {
   readonly overview: LoadedOverview;
-  readonly findings: readonly OtherFinding[];
-  readonly outliers: Query<OutlierReport>;
+  readonly events: readonly ListedEvent[] | undefined;
   readonly status: VNode;
 }
 
-export function Services({ overview, findings, outliers, status }: ServicesProps): VNode {
+export function Services({ overview, events, status }: ServicesProps): VNode {
   const { get } = useAddress();
   const { type, range } = overview;
   const search = get("find");
-  const listed = withFindings(overview, findings, outliers.data?.outliers);
+  const listed = withAllEvents(overview, events);
   const rows = sortRows(listed.rows, get("sort")).filter((row) => matchesSearch(row, search));
   // The services that sent only other types of profiles.
   const others = listed.others.filter((service) => matchesSearch(service, search));
@@ -83,7 +80,7 @@ export function Services({ overview, findings, outliers, status }: ServicesProps
           <RangeSuggestions />
         </EmptyState>
       )}
-      <ServiceNotes overview={overview} rows={rows} others={others} outliers={outliers} />
+      <ServiceNotes overview={overview} rows={rows} others={others} />
     </>
   );
 }

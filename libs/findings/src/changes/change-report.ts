@@ -44,20 +44,43 @@ export interface RecentRelease {
   readonly acceptance?: Acceptance;
 }
 
-/** A change in a service's usage. Its `finding` is the verdict on whether the code caused it. */
+/** An anomaly, or a regression that the totals don't show. Its `finding` judges the code. */
 export interface ChangeEvent {
   readonly type: "step" | "leak" | "spike";
   readonly timeMs: number;
-  /** `after.level / before.level - 1`. The UI shows this number as the change "in total". */
+  /** `after.level / before.level - 1`, or 0 if there was nothing before. */
   readonly totalChange: number;
   readonly before: MeasuredPeriod;
-  /** For a spike, this period is the spike itself. */
+  /** It has the present level, or the highest one if the event is over. */
   readonly after: MeasuredPeriod;
   /** The release that is responsible. */
   readonly release?: Release;
   readonly isOver: boolean;
+  /** Whether the level has clearly risen. The two levels then say more than a verdict. */
+  readonly isAnomaly?: boolean;
+  /** When the level was back. It is absent if that has not happened, or is not known. */
+  readonly endMs?: number;
   readonly finding?: CheckedFinding;
   readonly coincidingRelease?: Release;
+  /** It is absent if the event concerns the whole service or workload. */
+  readonly place?: Place;
+  /** Names the part of the service, such as a namespace, if it has several. */
+  readonly workload?: string;
+  /** They select the workload and the place among the service's series. */
+  readonly matchers?: readonly string[];
+  /** The other profile types that show the same incident. */
+  readonly otherProfileTypeIds?: readonly string[];
+}
+
+/** Some instances of a service, or one of its endpoints. Levels are those of one of them. */
+export interface Place {
+  readonly type: "instance" | "new instance" | "endpoint";
+  readonly label: string;
+  readonly values: readonly string[];
+  /** The level of the other instances at the same time, or that of the rest of the service. */
+  readonly peerLevel: number;
+  /** The place's level over time, like {@link ServiceChanges.points}. */
+  readonly points: readonly number[];
 }
 
 export interface MeasuredPeriod {

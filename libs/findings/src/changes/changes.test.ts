@@ -59,7 +59,7 @@ describe("reportChanges", () => {
   });
 
   it("reports a gauge per instance, so more instances are no change", () => {
-    const usages = simulate({ noise: 0, level: (minute, pod) => Number(pod === 0 || minute > 250) });
+    const usages = simulate({ noise: 0, unit: 1, level: (minute, pod) => Number(pod === 0 || minute > 250) });
     expect(report(usages, { profileTypeId: HEAP }).services).toMatchObject([
       { level: expect.closeTo(30), events: [] },
     ]);
@@ -81,7 +81,7 @@ describe("median", () => {
 
 describe("usage", () => {
   it("is flat even if the interval does not divide the step", () => {
-    const [service] = report(simulate({ podCount: 1, noise: 0, intervalMs: 100_000 })).services;
+    const [service] = report(simulate({ podCount: 1, noise: 0, unit: 1, intervalMs: 100_000 })).services;
     expect(new Set(service?.points.slice(0, -2))).toEqual(new Set([1]));
   });
 

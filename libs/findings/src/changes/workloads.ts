@@ -51,9 +51,9 @@ export function workloadsOf(usages: readonly LabeledUsage[]): Workload[] {
   });
 }
 
-/** Returns a text that the series of a service share if their labels name the same workload. */
-export function workloadKey(series: Pick<LabeledUsage, "labels">): string {
-  return JSON.stringify(WORKLOAD_LABELS.map((name) => valueOf(series, name)));
+/** Tells whether a series of a service belongs to one of its workloads. */
+export function isPartOf({ distinct }: Workload, series: Pick<LabeledUsage, "labels">): boolean {
+  return Object.entries(distinct).every(([name, value]) => valueOf(series, name) === value);
 }
 
 /**

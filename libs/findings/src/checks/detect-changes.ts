@@ -64,7 +64,7 @@ export function detectWorkloadChanges(
   options: ScanIntervals & DriftOptions,
 ): WorkloadChanges {
   const { history } = planner;
-  const isScanned = history.betweenReleases !== "nothing";
+  const isScanned = history.checks !== "releases";
   const changePoints = isScanned ? planScans(planner, options) : new Map<string, ChangePoint[]>();
   const rollouts = [...continuedRollouts(planner), ...history.rollouts];
   const stageStartsMs = rollouts.flatMap((rollout) => rolloutStagesOf(history, rollout));

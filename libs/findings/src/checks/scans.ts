@@ -132,7 +132,7 @@ function planScan(
   // Until the comparison of a release is complete, any leak of its heap is left to that comparison.
   const isReleased = history.rollouts.some((rollout) => rollout.run === run);
   if (history.isGauge && isReleased && end - run.startMs < fullLengthMs(history)) return;
-  if (history.betweenReleases === "growth" && !hasGrown(levelsIn(history, { start, end }))) return;
+  if (history.checks === "growth" && !hasGrown(levelsIn(history, { start, end }))) return;
   // The request is about the past if a known scan reaches beyond the end of its range.
   const isRetrospective = known.some(({ side }) => side.end > history.endMs + END_TOLERANCE_MS);
   const last = known

@@ -16,7 +16,7 @@ export interface ServiceHistory extends ServiceAndType, Versions {
   /** The end of the request's time range. No check may look further. */
   readonly endMs: number;
   readonly isGauge: boolean;
-  readonly betweenReleases: CheckedKind["betweenReleases"];
+  readonly checks: CheckedKind["checks"];
   /** The matchers that narrow down the service's series, such as `region="eu"`. */
   readonly matchers: readonly string[];
   readonly workload?: WorkloadId | undefined;

@@ -9,7 +9,7 @@ import { deviation, largest, mean, median, present } from "@hearth/analysis/stat
 import { levelsOf, type TimeGrid, type Usage } from "@hearth/analysis/usage";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
-import type { Span } from "../changes/timeline.ts";
+import type { Span } from "../anomalies/timeline.ts";
 import type { Sides } from "../regressions/row-table.ts";
 
 /** A half-open range in Unix milliseconds. */

@@ -1,12 +1,5 @@
 import type { HistoryReport, LabelTotalsReport, LineCosts, ProfileAnalysis } from "@hearth/analysis";
-import type {
-  Acceptance,
-  ChangeReport,
-  Comparison,
-  OutlierReport,
-  PeakExplanation,
-  ServiceFinding,
-} from "@hearth/findings";
+import type { Acceptance, ChangeReport, Comparison, PeakExplanation, ServiceFinding } from "@hearth/findings";
 
 /**
  * The JSON form of a generated protobuf message, as the server sends it. Fields with default values
@@ -31,7 +24,6 @@ export interface AnalysisResponses {
   readonly getLineCosts: LineCosts;
   readonly listAcceptances: { readonly acceptances: readonly Acceptance[] };
   readonly listChanges: ChangeReport;
-  readonly listOutliers: OutlierReport;
   readonly listFindings: { readonly findings: readonly ServiceFinding[] };
   readonly undoAcceptance: object;
 }

@@ -7,15 +7,15 @@ import {
   type UsageQuery,
 } from "@hearth/analysis/queries";
 import { isGauge, MAX_CHART_STEPS, type TimeGrid } from "@hearth/analysis/usage";
-import { WORKLOAD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
+import { ENDPOINT_LABELS, INSTANCE_LABELS, WORKLOAD_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import type { ScanIntervals } from "@hearth/findings";
-import { CHECKED_TYPES } from "@hearth/findings/checked-types";
+import { ANOMALY_TYPES, CHECKED_TYPES } from "@hearth/findings/checked-types";
 import { formatProfileType, isClassicLabelName, parseProfileType } from "@hearth/labels";
 import { commonTypeId } from "@hearth/labels/known-types";
 import { literalPattern } from "@hearth/labels/literal-pattern";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { Encoding } from "@hearth/runtime";
-import { MINUTE_MS } from "@hearth/runtime/time-units";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { FindingsCall } from "../findings-call.ts";
 import type { DetectionResult, DetectionTask, KnownResults } from "../tasks/findings-responses.ts";
@@ -32,7 +32,8 @@ export interface ChangesRequest {
   readonly includePoints?: boolean;
   readonly skipChecks?: boolean;
   readonly skipLevels?: boolean;
-  /** Without a profile type, whether a heap is listed even if it has no regression. */
+  readonly skipPlaces?: boolean;
+  /** Without a profile type, whether a heap is listed even if it has no events. */
   readonly listsHeaps?: boolean;
 }
 
@@ -47,13 +48,21 @@ interface Plan {
   readonly query: UsageQuery;
   /** Measures the mean usage of exactly the requested period, as all UI pages do. */
   readonly displayedQuery: UsageQuery;
+  /** These read the totals of instances and of endpoints. */
+  readonly placeQueries: readonly [instances: UsageQuery, endpoints: UsageQuery];
   readonly options: Omit<DetectionTask["options"], keyof ScanIntervals>;
 }
+
+type Totals = Pick<DetectionTask, "usage" | "displayed" | "instances" | "endpoints" | "replaced">;
 
 const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const DEFAULT_PERIOD_MS = 180 * MINUTE_MS;
 const MAX_PERIOD_STEPS = 360;
 const STEP_MINUTES = [1, 2, 4, 10, 30];
+/** Beyond this period, the instances and endpoints of a whole fleet are judged by the hour. */
+const MAX_FINE_PERIOD_MS = 6 * HOUR_MS;
+/** They need this many steps before the period, for the level that an anomaly departs from. */
+const PLACE_HISTORY_STEPS = { fine: 60, hourly: 12 };
 /** If a pattern of service names would be longer than this, we read all services instead. */
 const MAX_PATTERN_LENGTH = 2000;
 
@@ -70,9 +79,14 @@ const OPERATORS: Readonly<Partial<Record<MatchType, string>>> = {
  * fetch as much data as for the default period, so that zooming in does not alter the reported
  * changes.
  *
+ * @param purpose - whether the result is shown, or only serves to run the checks that are due.
  * @throws {InvalidArgumentError} if the request is malformed, or exceeds a limit.
  */
-export function planChanges(request: ChangesRequest, call: FindingsCall): ChangesQuery {
+export function planChanges(
+  request: ChangesRequest,
+  call: FindingsCall,
+  purpose: "list" | "check",
+): ChangesQuery {
   const { maxQueryLengthMs, maxQueryLookbackMs } = call.limits;
   const nowMs = Math.floor(call.clock.nowMs());
   const chosenType =
@@ -80,7 +94,7 @@ export function planChanges(request: ChangesRequest, call: FindingsCall): Change
   const selected = call.parseMatchers(request.labelSelector || "{}");
   const types = chosenType
     ? { type: MatchType.EQUAL, value: chosenType }
-    : { type: MatchType.REGEX, value: CHECKED_TYPES };
+    : { type: MatchType.REGEX, value: purpose === "list" ? ANOMALY_TYPES : CHECKED_TYPES };
   const defaultPeriodMs = Math.min(DEFAULT_PERIOD_MS, maxQueryLengthMs || Infinity);
   const end = request.end || BigInt(nowMs);
   const period = call.parseRange({ start: request.start || end - BigInt(defaultPeriodMs), end });
@@ -89,7 +103,18 @@ export function planChanges(request: ChangesRequest, call: FindingsCall): Change
   const { serviceName = "", includePoints = false, maxServices = 0, listsHeaps = false } = request;
   const matchers = [...selected, { name: PROFILE_TYPE_LABEL, ...types }];
   const typeLabels = chosenType ? [] : [PROFILE_TYPE_LABEL];
+  const fineSteps = Math.max(periodSteps, Math.ceil(defaultPeriodMs / grid.stepMs));
+  const placesGrid = planPlacesGrid(grid, fineSteps, serviceName !== "");
+  const byPlace = (labels: readonly string[]): UsageQuery => ({
+    range: request.skipPlaces
+      ? undefined
+      : period && { ...period, startMs: Math.max(placesGrid.startMs, oldestMs) },
+    matchers: serviceName ? [...matchers, serviceMatcher(serviceName)] : matchers,
+    grid: placesGrid,
+    groupBy: [SERVICE_NAME_LABEL, ...WORKLOAD_LABELS, ...labels, ...typeLabels],
+  });
   return new ChangesQuery(call, {
+    placeQueries: [byPlace(INSTANCE_LABELS), byPlace(ENDPOINT_LABELS)],
     displayedQuery: call.withProration({
       range: request.skipLevels ? undefined : period,
       matchers,
@@ -137,10 +162,9 @@ export class ChangesQuery {
   /** Restricts the query to one service, which is then evaluated without the other services. */
   forService(serviceName: string): ChangesQuery {
     const { query, options } = this.#plan;
-    const matcher = { name: SERVICE_NAME_LABEL, type: MatchType.EQUAL, value: serviceName };
     return new ChangesQuery(this.#call, {
       ...this.#plan,
-      query: { ...query, matchers: [...query.matchers, matcher] },
+      query: { ...query, matchers: [...query.matchers, serviceMatcher(serviceName)] },
       options: { ...options, serviceName },
     });
   }
@@ -148,14 +172,16 @@ export class ChangesQuery {
   /** @param format - the encoding of a `ListChanges` response, if one is needed. */
   async fetchTotals(format?: Encoding): Promise<ServiceTotals> {
     const [call, { query, options }] = [this.#call, this.#plan];
-    const totals = format ? await this.#fetchForResponse() : { usage: await call.fetchUsage(query) };
+    const totals: Totals = format ? await this.#fetchForResponse() : { usage: await call.fetchUsage(query) };
     return {
       isEmpty: totals.usage.reports.length === 0,
       detectChanges: (known, scans) => {
         const task = { ...totals, ...known, options: { ...options, ...scans }, format };
         const input = { task, maxBytes: call.limits.maxResponseBytes };
         // A call may use the totals again.
-        return runTask(call, "detect", input, totals.usage.reports, { copiesBuffers: true });
+        const { usage, instances, endpoints } = task;
+        const buffers = [usage, instances, endpoints].flatMap((each) => each?.reports ?? []);
+        return runTask(call, "detect", input, buffers, { copiesBuffers: true });
       },
     };
   }
@@ -183,17 +209,25 @@ export class ChangesQuery {
     return runTask(this.#call, "versions", reports, reports);
   }
 
-  async #fetchForResponse(): Promise<Pick<DetectionTask, "usage" | "displayed" | "replaced">> {
-    const { query, displayedQuery, options } = this.#plan;
+  async #fetchForResponse(): Promise<Totals> {
+    const { query, displayedQuery, placeQueries, options } = this.#plan;
     this.#call.warmUp(FINDINGS_TASKS);
     const { call, replaced } = this.#call.preferringSdks(options.serviceName);
     const [usage, { divisorMs }] = await Promise.all([
       call.fetchUsage(query),
       this.#call.fetchRateDuration(displayedQuery.range),
     ]);
-    const displayed = { ...(await call.fetchUsage(displayedQuery)), divisorMs };
-    return { usage, displayed, replaced };
+    const [displayed, instances, endpoints] = await Promise.all([
+      call.fetchUsage(displayedQuery),
+      call.fetchUsage(placeQueries[0]),
+      call.fetchUsage(placeQueries[1]),
+    ]);
+    return { usage, displayed: { ...displayed, divisorMs }, instances, endpoints, replaced };
   }
+}
+
+function serviceMatcher(value: string): Matcher {
+  return { name: SERVICE_NAME_LABEL, type: MatchType.EQUAL, value };
 }
 
 function tailOf({ startMs, endMs }: QueryRange, lengthMs: number): QueryRange {
@@ -226,4 +260,16 @@ function planGrid(
     grid: { startMs: (Math.floor(endMs / stepMs) + 1 - stepCount) * stepMs, stepMs, stepCount },
     periodSteps,
   };
+}
+
+/** Chooses the time steps for instances and endpoints, which are far more numerous than services. */
+function planPlacesGrid(grid: TimeGrid, periodSteps: number, isOneService: boolean): TimeGrid {
+  const periodMs = periodSteps * grid.stepMs;
+  const isFine = isOneService || periodMs <= MAX_FINE_PERIOD_MS || grid.stepMs >= HOUR_MS;
+  const stepMs = isFine ? grid.stepMs : HOUR_MS;
+  const endMs = Math.ceil((grid.startMs + grid.stepCount * grid.stepMs) / stepMs) * stepMs;
+  const wantedCount = Math.ceil(periodMs / stepMs) + PLACE_HISTORY_STEPS[isFine ? "fine" : "hourly"];
+  // The search for duplicate eBPF profiles covers only the grid of the totals.
+  const stepCount = Math.min(wantedCount, Math.floor((endMs - grid.startMs) / stepMs));
+  return { startMs: endMs - stepCount * stepMs, stepMs, stepCount };
 }

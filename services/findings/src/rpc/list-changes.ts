@@ -24,7 +24,7 @@ export async function listChanges(
   format: Encoding,
   call: FindingsCall,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const query = planChanges(request, call);
+  const query = planChanges(request, call, "list");
   const [totals, session] = await Promise.all([
     query.fetchTotals(format),
     CheckSession.open(findings, query.matchers, call),

@@ -49,7 +49,7 @@ export async function refreshFindings(
   }
   const refreshes = (profileTypeIds.length > 0 ? profileTypeIds : [""]).map((profileTypeId, _, all) => ({
     profileTypeId,
-    query: planChanges({ profileTypeId }, call),
+    query: planChanges({ profileTypeId }, call, "check"),
     maxAgeMs,
     timeMs: findings.settings.checkTimeMs / all.length,
   }));

@@ -21,6 +21,7 @@ import {
   finishScan,
   markAccepted,
   NO_SAMPLES,
+  type PlaceUsages,
   recentReleases,
   reportChanges,
   type Scan,
@@ -42,9 +43,12 @@ export interface DetectionTask extends KnownResults {
   readonly usage: UsageReports;
   /** The totals over time of exactly the requested range, by service and profile type. */
   readonly displayed?: UsageReports & { readonly divisorMs: number };
+  /** The totals over time by instance and by endpoint, on one grid. */
+  readonly instances?: UsageReports;
+  readonly endpoints?: UsageReports;
   /** Maps each service whose eBPF profiles were left out to the service that replaced them. */
   readonly replaced?: ReadonlyMap<string, string>;
-  readonly options: Omit<ChangeOptions, "grid">;
+  readonly options: Omit<ChangeOptions, "grid" | "places">;
   /** The encoding of the `ListChanges` response. Without it, the regressions are returned. */
   readonly format: Encoding | undefined;
 }
@@ -117,6 +121,7 @@ export function detectChanges(task: DetectionTask, limit: ResponseLimit): Detect
     {
       ...options,
       grid: usage.grid,
+      places: placesOf(task),
       maxServices: 0,
       acceptedVersions,
       displayedLevelOf: displayedLevels(task),
@@ -145,6 +150,15 @@ export function detectChanges(task: DetectionTask, limit: ResponseLimit): Detect
       ...subject,
       records: records.map((record) => encodeRecord(subject, record)),
     })),
+  };
+}
+
+function placesOf({ instances, endpoints }: DetectionTask): PlaceUsages | undefined {
+  if (!instances?.reports.length || !endpoints) return undefined;
+  return {
+    grid: instances.grid,
+    instances: decodeUsage(instances).groups,
+    endpoints: decodeUsage(endpoints).groups,
   };
 }
 

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/v1/analysis.proto.
  */
 export const file_hearth_v1_analysis: GenFile = /*@__PURE__*/
-  fileDesc("ChhoZWFydGgvdjEvYW5hbHlzaXMucHJvdG8SCWhlYXJ0aC52MSK6AQoVQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSKwoHb3B0aW9ucxgFIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciKAAQoPQW5hbHlzaXNPcHRpb25zEhEKCW1heF9ub2RlcxgBIAEoBRIQCghtYXhfcm93cxgCIAEoBRIOCgZzZWFyY2gYAyABKAkSDQoFZm9jdXMYBCADKAkSFQoNZnVuY3Rpb25fbmFtZRgFIAEoCRISCgpvbWl0X2dyYXBoGAYgASgIIvMDChZBbmFseXplUHJvZmlsZVJlc3BvbnNlEg0KBXRvdGFsGAEgASgBEicKBWdyYXBoGAIgASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKwoJZnVuY3Rpb25zGAMgAygLMhguaGVhcnRoLnYxLkZ1bmN0aW9uVG90YWwSFgoOZnVuY3Rpb25fY291bnQYBCABKA0SIgoFY2FsbHMYBSADKAsyEy5oZWFydGgudjEuQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgGIAEoDRItCg1zZWxmX2J5X293bmVyGAcgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzEg8KB21hdGNoZWQYCCABKAESKQoHY2FsbGVycxgJIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYCiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgLIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiUKCGVzdGltYXRlGAwgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlEioKCWxpYnJhcmllcxgUIAMoCzIXLmhlYXJ0aC52MS5MaWJyYXJ5VG90YWwSFQoNbGlicmFyeV9jb3VudBgVIAEoDSJqCg1BbmFseXNpc0dyYXBoEg0KBW5hbWVzGAEgAygJEg4KBm93bmVycxgCIAMoCRIOCgZwYXJlbnQYAyADKA0SDAoEbmFtZRgEIAMoDRIMCgRzZWxmGAUgAygBEg4KBnNlbGZfYhgGIAMoASJJCg1GdW5jdGlvblRvdGFsEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDAoEc2VsZhgDIAEoARINCgV0b3RhbBgEIAEoASJICghDYWxsUGFpchIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEg0KBXZhbHVlGAQgASgBIjoKDExpYnJhcnlUb3RhbBIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg0KBXZhbHVlGAMgASgBIk4KC093bmVyVG90YWxzEgsKA293bhgBIAEoARIPCgdsaWJyYXJ5GAIgASgBEhAKCHN0YW5kYXJkGAMgASgBEg8KB3J1bnRpbWUYBCABKAEiRAoHT3duQ29kZRIQCghwcmVmaXhlcxgBIAMoCRIZChFpbmZlcnJlZF9wcmVmaXhlcxgCIAMoCRIMCgRydWxlGAMgASgJIooCChZDb21wYXJlUHJvZmlsZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRInCgFhGAIgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYAyABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SKwoHb3B0aW9ucxgEIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAUgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlchIVCg1pc19vdGhlcl9jb2RlGAYgASgIEhgKEGlzX2FnYWluc3RfcGVlcnMYByABKAgiqwUKF0NvbXBhcmVQcm9maWxlc1Jlc3BvbnNlEiIKAWEYASABKAsyFy5oZWFydGgudjEuQ29tcGFyZWRTaWRlEiIKAWIYAiABKAsyFy5oZWFydGgudjEuQ29tcGFyZWRTaWRlEisKBnNjYWxlcxgDIAEoCzIbLmhlYXJ0aC52MS5Db21wYXJpc29uU2NhbGVzEhQKDHRvdGFsX2NoYW5nZRgEIAEoARITCgtsb2FkX2NoYW5nZRgFIAEoARIYChBzYW1lX3dvcmtfY2hhbmdlGAYgASgBEhcKD3VuY2hhbmdlZF9zaGFyZRgHIAEoARInCgVncmFwaBgIIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEi4KCWZ1bmN0aW9ucxgJIAMoCzIbLmhlYXJ0aC52MS5Db21wYXJlZEZ1bmN0aW9uEhYKDmZ1bmN0aW9uX2NvdW50GAogASgNEioKBWNhbGxzGAsgAygLMhsuaGVhcnRoLnYxLkNvbXBhcmVkQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgMIAEoDRIpCgdjYWxsZXJzGA0gASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKQoHY2FsbGVlcxgOIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEiQKCG93bl9jb2RlGA8gASgLMhIuaGVhcnRoLnYxLk93bkNvZGUSIwoHZmluZGluZxgQIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEiUKCGVzdGltYXRlGBEgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlEikKCmRpZmZlcmVuY2UYEiABKAsyFS5oZWFydGgudjEuRGlmZmVyZW5jZRIZChFsZXZlbHNfYXJlX3RvdGFscxgTIAEoCCKfAQoKRGlmZmVyZW5jZRIJCgFhGAEgASgBEgkKAWIYAiABKAESKAoFY2FsbHMYAyADKAsyGS5oZWFydGgudjEuQ2FsbERpZmZlcmVuY2USEgoKY2FsbF9jb3VudBgEIAEoDRIjCgdob3RzcG90GAUgASgLMhIuaGVhcnRoLnYxLkhvdHNwb3QSGAoQaXNfYWdhaW5zdF9wZWVycxgGIAEoCCJVCg5DYWxsRGlmZmVyZW5jZRIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEgkKAWEYBCABKAESCQoBYhgFIAEoASKHAQoHSG90c3BvdBIVCg1mdW5jdGlvbl9uYW1lGAEgASgJEgwKBGZpbGUYAiABKAkSDAoEbGluZRgDIAEoDRIOCgZjYWxsZWUYBCABKAkSCQoBYRgFIAEoARIJCgFiGAYgASgBEg8KB2NhbGxlcnMYCCADKAlKBAgHEAhSDHJlYWNoZWRfZnJvbSK5AQoSRXhwbGFpblBlYWtSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSFAoMd2luZG93X3N0YXJ0GAUgASgDEhIKCndpbmRvd19lbmQYBiABKAMSFgoOYmFzZWxpbmVfc3RhcnQYByABKAMSFAoMYmFzZWxpbmVfZW5kGAggASgDIvoCChNFeHBsYWluUGVha1Jlc3BvbnNlEg8KB291dGNvbWUYByABKAkSMQoLZXhwbGFuYXRpb24YCCABKAsyHC5oZWFydGgudjEuQ2hhbmdlRXhwbGFuYXRpb24SJAoBYRgCIAEoCzIZLmhlYXJ0aC52MS5NZWFzdXJlZFBlcmlvZBIkCgFiGAMgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEikKCmRpZmZlcmVuY2UYBSABKAsyFS5oZWFydGgudjEuRGlmZmVyZW5jZRIxCgtzZWxlY3Rpb25fYRgJIAEoCzIcLmhlYXJ0aC52MS5Db21wYXJlZFNlbGVjdGlvbhIxCgtzZWxlY3Rpb25fYhgKIAEoCzIcLmhlYXJ0aC52MS5Db21wYXJlZFNlbGVjdGlvbhIlCghlc3RpbWF0ZRgGIAEoCzITLmhlYXJ0aC52MS5Fc3RpbWF0ZUoECAEQAkoECAQQBVIHc3VtbWFyeVIGbGFiZWxzIpcBCgxDb21wYXJlZFNpZGUSDQoFdG90YWwYASABKAESDQoFbGV2ZWwYAiABKAESFQoNcHJvZmlsZV9jb3VudBgDIAEoARISCgpjb3ZlcmVkX21zGAQgASgBEg8KB21hdGNoZWQYBSABKAESLQoNc2VsZl9ieV9vd25lchgGIAEoCzIWLmhlYXJ0aC52MS5Pd25lclRvdGFscyI9ChBDb21wYXJpc29uU2NhbGVzEgwKBHdvcmsYASABKAESDAoEcmF0ZRgCIAEoARINCgVzaGFyZRgDIAEoASLgAQoQQ29tcGFyZWRGdW5jdGlvbhIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg4KBnNlbGZfYRgDIAEoARIOCgZzZWxmX2IYBCABKAESDwoHdG90YWxfYRgFIAEoARIPCgd0b3RhbF9iGAYgASgBEhgKEHNhbWVfd29ya19jaGFuZ2UYByABKAESHAoUc2FtZV93b3JrX2NoYW5nZV9sb3cYCCABKAESHQoVc2FtZV93b3JrX2NoYW5nZV9oaWdoGAkgASgBEhYKDmlzX3NpZ25pZmljYW50GAogASgIIsYBChBDb21wYXJlZENhbGxQYWlyEg4KBmNhbGxlchgBIAEoCRIOCgZjYWxsZWUYAiABKAkSDQoFb3duZXIYAyABKAkSCQoBYRgEIAEoARIJCgFiGAUgASgBEhgKEHNhbWVfd29ya19jaGFuZ2UYBiABKAESHAoUc2FtZV93b3JrX2NoYW5nZV9sb3cYByABKAESHQoVc2FtZV93b3JrX2NoYW5nZV9oaWdoGAggASgBEhYKDmlzX3NpZ25pZmljYW50GAkgASgIIngKFUdldExhYmVsVG90YWxzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhIKCm1heF92YWx1ZXMYBSABKA0iugEKFkdldExhYmVsVG90YWxzUmVzcG9uc2USMgoNcHJvZmlsZV90eXBlcxgBIAMoCzIbLmhlYXJ0aC52MS5Qcm9maWxlVHlwZVVzYWdlEiYKBmxhYmVscxgCIAMoCzIWLmhlYXJ0aC52MS5MYWJlbFRvdGFscxISCgpvbWl0c19lYnBmGAMgASgIEhUKDXJhdGVzX2Zyb21fbXMYBCABKAESGQoRbGV2ZWxzX2FyZV90b3RhbHMYBSABKAgimwEKEFByb2ZpbGVUeXBlVXNhZ2USFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEhAKCGlzX2dhdWdlGAIgASgIEg0KBXRvdGFsGAMgASgBEg0KBWxldmVsGAQgASgBEhUKDXByb2ZpbGVfY291bnQYBSABKAESEgoKY292ZXJlZF9tcxgGIAEoARITCgtpbnRlcnZhbF9tcxgHIAEoASJcCgtMYWJlbFRvdGFscxIMCgRuYW1lGAEgASgJEioKBnZhbHVlcxgCIAMoCzIaLmhlYXJ0aC52MS5MYWJlbFZhbHVlVG90YWwSEwoLdmFsdWVfY291bnQYAyABKA0iYQoPTGFiZWxWYWx1ZVRvdGFsEg0KBXZhbHVlGAEgASgJEg0KBXRvdGFsGAIgASgBEg0KBWxldmVsGAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAEitAEKFUdldEdyb3VwVG90YWxzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFwoPbGFiZWxfc2VsZWN0b3JzGAIgAygJEg0KBXN0YXJ0GAMgASgDEgsKA2VuZBgEIAEoAxIQCghncm91cF9ieRgFIAMoCRInCgZmaWx0ZXIYBiABKAsyFy5oZWFydGgudjEuU2FtcGxlRmlsdGVyEhIKCm1heF9ncm91cHMYByABKA0ibQoWR2V0R3JvdXBUb3RhbHNSZXNwb25zZRIlCgZncm91cHMYASADKAsyFS5oZWFydGgudjEuR3JvdXBUb3RhbBIUCgxpc190cnVuY2F0ZWQYAiABKAgSFgoOaXNfcHJvdmlzaW9uYWwYAyABKAgiMQoKR3JvdXBUb3RhbBIUCgxsYWJlbF92YWx1ZXMYASADKAkSDQoFdG90YWwYAiABKAEizwEKEkxpc3RDaGFuZ2VzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhQKDHNlcnZpY2VfbmFtZRgFIAEoCRIWCg5pbmNsdWRlX3BvaW50cxgGIAEoCBIUCgxtYXhfc2VydmljZXMYByABKA0SEwoLc2tpcF9jaGVja3MYCCABKAgSEwoLc2tpcF9sZXZlbHMYCSABKAgi6wEKE0xpc3RDaGFuZ2VzUmVzcG9uc2USKwoIc2VydmljZXMYASADKAsyGS5oZWFydGgudjEuU2VydmljZUNoYW5nZXMSGQoMZmxlZXRfY2hhbmdlGAIgASgBSACIAQESEAoIaXNfZ2F1Z2UYAyABKAgSEAoIc3RhcnRfbXMYBCABKAESDwoHc3RlcF9tcxgFIAEoARIWCg5wZW5kaW5nX2NoZWNrcxgGIAEoDRIuCg1yZXBsYWNlZF9lYnBmGAcgAygLMhcuaGVhcnRoLnYxLlJlcGxhY2VkRWJwZkIPCg1fZmxlZXRfY2hhbmdlIkkKE0xpc3RPdXRsaWVyc1JlcXVlc3QSFgoObGFiZWxfc2VsZWN0b3IYASABKAkSDQoFc3RhcnQYAiABKAMSCwoDZW5kGAMgASgDIlYKFExpc3RPdXRsaWVyc1Jlc3BvbnNlEiQKCG91dGxpZXJzGAEgAygLMhIuaGVhcnRoLnYxLk91dGxpZXISGAoQY29tcGFyZWRfZnJvbV9tcxgCIAEoASKzAQoHT3V0bGllchIUCgxzZXJ2aWNlX25hbWUYASABKAkSFwoPcHJvZmlsZV90eXBlX2lkGAIgASgJEg0KBWxhYmVsGAMgASgJEhAKCGluc3RhbmNlGAQgASgJEhAKCHN0YXJ0X21zGAUgASgBEg4KBmVuZF9tcxgGIAEoARITCgt1c3VhbF9sZXZlbBgHIAEoARINCgVsZXZlbBgIIAEoARISCgpwZWVyX2xldmVsGAkgASgBIj8KDFJlcGxhY2VkRWJwZhIUCgxzZXJ2aWNlX25hbWUYASABKAkSGQoRcHJlZmVycmVkX3NlcnZpY2UYAiABKAkiigQKDlNlcnZpY2VDaGFuZ2VzEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRINCgVsZXZlbBgCIAEoARIbCg5wcmV2aW91c19sZXZlbBgDIAEoAUgAiAEBEhoKDXBlcmlvZF9jaGFuZ2UYBCABKAFIAYgBARIhChRjaGFuZ2VfYWdhaW5zdF9mbGVldBgFIAEoAUgCiAEBEiYKBmV2ZW50cxgGIAMoCzIWLmhlYXJ0aC52MS5DaGFuZ2VFdmVudBIkCghyZWxlYXNlcxgHIAMoCzISLmhlYXJ0aC52MS5SZWxlYXNlEg4KBnBvaW50cxgIIAMoARIXCg9wcmV2aW91c19wb2ludHMYCSADKAESEwoLaW50ZXJ2YWxfbXMYCiABKAESHAoUaGFzX3JlY3VycmluZ19zcGlrZXMYCyABKAgSFQoNdmVyc2lvbl9sYWJlbBgMIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYDSABKAkSMQoPcmVjZW50X3JlbGVhc2VzGA4gAygLMhguaGVhcnRoLnYxLlJlY2VudFJlbGVhc2USEQoJYWN0aXZlX21zGA8gASgBEhkKEXNlbGVjdGVkX3ZlcnNpb25zGB4gAygJQhEKD19wcmV2aW91c19sZXZlbEIQCg5fcGVyaW9kX2NoYW5nZUIXChVfY2hhbmdlX2FnYWluc3RfZmxlZXQiogIKC0NoYW5nZUV2ZW50EgwKBHR5cGUYASABKAkSDwoHdGltZV9tcxgCIAEoARIUCgx0b3RhbF9jaGFuZ2UYAyABKAESKQoGYmVmb3JlGAQgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEigKBWFmdGVyGAUgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEiMKB3JlbGVhc2UYBiABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIPCgdpc19vdmVyGAcgASgIEiMKB2ZpbmRpbmcYCCABKAsyEi5oZWFydGgudjEuRmluZGluZxIuChJjb2luY2lkaW5nX3JlbGVhc2UYCSABKAsyEi5oZWFydGgudjEuUmVsZWFzZSJBCg5NZWFzdXJlZFBlcmlvZBIQCghzdGFydF9tcxgBIAEoARIOCgZlbmRfbXMYAiABKAESDQoFbGV2ZWwYAyABKAEyvwsKD0FuYWx5c2lzU2VydmljZRJaCg5BbmFseXplUHJvZmlsZRIgLmhlYXJ0aC52MS5BbmFseXplUHJvZmlsZVJlcXVlc3QaIS5oZWFydGgudjEuQW5hbHl6ZVByb2ZpbGVSZXNwb25zZSIDkAIBEl0KD0NvbXBhcmVQcm9maWxlcxIhLmhlYXJ0aC52MS5Db21wYXJlUHJvZmlsZXNSZXF1ZXN0GiIuaGVhcnRoLnYxLkNvbXBhcmVQcm9maWxlc1Jlc3BvbnNlIgOQAgESUQoLRXhwbGFpblBlYWsSHS5oZWFydGgudjEuRXhwbGFpblBlYWtSZXF1ZXN0Gh4uaGVhcnRoLnYxLkV4cGxhaW5QZWFrUmVzcG9uc2UiA5ACARJmChJHZXRGdW5jdGlvbkhpc3RvcnkSJC5oZWFydGgudjEuR2V0RnVuY3Rpb25IaXN0b3J5UmVxdWVzdBolLmhlYXJ0aC52MS5HZXRGdW5jdGlvbkhpc3RvcnlSZXNwb25zZSIDkAIBElQKDExpc3RQcm9maWxlcxIeLmhlYXJ0aC52MS5MaXN0UHJvZmlsZXNSZXF1ZXN0Gh8uaGVhcnRoLnYxLkxpc3RQcm9maWxlc1Jlc3BvbnNlIgOQAgESVAoMR2V0TGluZUNvc3RzEh4uaGVhcnRoLnYxLkdldExpbmVDb3N0c1JlcXVlc3QaHy5oZWFydGgudjEuR2V0TGluZUNvc3RzUmVzcG9uc2UiA5ACARJgChBMaXN0VG9wRnVuY3Rpb25zEiIuaGVhcnRoLnYxLkxpc3RUb3BGdW5jdGlvbnNSZXF1ZXN0GiMuaGVhcnRoLnYxLkxpc3RUb3BGdW5jdGlvbnNSZXNwb25zZSIDkAIBEloKDkdldExhYmVsVG90YWxzEiAuaGVhcnRoLnYxLkdldExhYmVsVG90YWxzUmVxdWVzdBohLmhlYXJ0aC52MS5HZXRMYWJlbFRvdGFsc1Jlc3BvbnNlIgOQAgESWgoOR2V0R3JvdXBUb3RhbHMSIC5oZWFydGgudjEuR2V0R3JvdXBUb3RhbHNSZXF1ZXN0GiEuaGVhcnRoLnYxLkdldEdyb3VwVG90YWxzUmVzcG9uc2UiA5ACARJRCgtMaXN0Q2hhbmdlcxIdLmhlYXJ0aC52MS5MaXN0Q2hhbmdlc1JlcXVlc3QaHi5oZWFydGgudjEuTGlzdENoYW5nZXNSZXNwb25zZSIDkAIBElQKDExpc3RPdXRsaWVycxIeLmhlYXJ0aC52MS5MaXN0T3V0bGllcnNSZXF1ZXN0Gh8uaGVhcnRoLnYxLkxpc3RPdXRsaWVyc1Jlc3BvbnNlIgOQAgESVAoMTGlzdEZpbmRpbmdzEh4uaGVhcnRoLnYxLkxpc3RGaW5kaW5nc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdEZpbmRpbmdzUmVzcG9uc2UiA5ACARJdCg9SZWZyZXNoRmluZGluZ3MSIS5oZWFydGgudjEuUmVmcmVzaEZpbmRpbmdzUmVxdWVzdBoiLmhlYXJ0aC52MS5SZWZyZXNoRmluZGluZ3NSZXNwb25zZSIDkAICElcKDUFjY2VwdFJlbGVhc2USHy5oZWFydGgudjEuQWNjZXB0UmVsZWFzZVJlcXVlc3QaIC5oZWFydGgudjEuQWNjZXB0UmVsZWFzZVJlc3BvbnNlIgOQAgISWgoOVW5kb0FjY2VwdGFuY2USIC5oZWFydGgudjEuVW5kb0FjY2VwdGFuY2VSZXF1ZXN0GiEuaGVhcnRoLnYxLlVuZG9BY2NlcHRhbmNlUmVzcG9uc2UiA5ACAhJdCg9MaXN0QWNjZXB0YW5jZXMSIS5oZWFydGgudjEuTGlzdEFjY2VwdGFuY2VzUmVxdWVzdBoiLmhlYXJ0aC52MS5MaXN0QWNjZXB0YW5jZXNSZXNwb25zZSIDkAIBYgZwcm90bzM", [file_hearth_v1_findings, file_hearth_v1_functions]);
+  fileDesc("ChhoZWFydGgvdjEvYW5hbHlzaXMucHJvdG8SCWhlYXJ0aC52MSK6AQoVQW5hbHl6ZVByb2ZpbGVSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSKwoHb3B0aW9ucxgFIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAYgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlciKAAQoPQW5hbHlzaXNPcHRpb25zEhEKCW1heF9ub2RlcxgBIAEoBRIQCghtYXhfcm93cxgCIAEoBRIOCgZzZWFyY2gYAyABKAkSDQoFZm9jdXMYBCADKAkSFQoNZnVuY3Rpb25fbmFtZRgFIAEoCRISCgpvbWl0X2dyYXBoGAYgASgIIvMDChZBbmFseXplUHJvZmlsZVJlc3BvbnNlEg0KBXRvdGFsGAEgASgBEicKBWdyYXBoGAIgASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKwoJZnVuY3Rpb25zGAMgAygLMhguaGVhcnRoLnYxLkZ1bmN0aW9uVG90YWwSFgoOZnVuY3Rpb25fY291bnQYBCABKA0SIgoFY2FsbHMYBSADKAsyEy5oZWFydGgudjEuQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgGIAEoDRItCg1zZWxmX2J5X293bmVyGAcgASgLMhYuaGVhcnRoLnYxLk93bmVyVG90YWxzEg8KB21hdGNoZWQYCCABKAESKQoHY2FsbGVycxgJIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEikKB2NhbGxlZXMYCiABKAsyGC5oZWFydGgudjEuQW5hbHlzaXNHcmFwaBIkCghvd25fY29kZRgLIAEoCzISLmhlYXJ0aC52MS5Pd25Db2RlEiUKCGVzdGltYXRlGAwgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlEioKCWxpYnJhcmllcxgUIAMoCzIXLmhlYXJ0aC52MS5MaWJyYXJ5VG90YWwSFQoNbGlicmFyeV9jb3VudBgVIAEoDSJqCg1BbmFseXNpc0dyYXBoEg0KBW5hbWVzGAEgAygJEg4KBm93bmVycxgCIAMoCRIOCgZwYXJlbnQYAyADKA0SDAoEbmFtZRgEIAMoDRIMCgRzZWxmGAUgAygBEg4KBnNlbGZfYhgGIAMoASJJCg1GdW5jdGlvblRvdGFsEgwKBG5hbWUYASABKAkSDQoFb3duZXIYAiABKAkSDAoEc2VsZhgDIAEoARINCgV0b3RhbBgEIAEoASJICghDYWxsUGFpchIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEg0KBXZhbHVlGAQgASgBIjoKDExpYnJhcnlUb3RhbBIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg0KBXZhbHVlGAMgASgBIk4KC093bmVyVG90YWxzEgsKA293bhgBIAEoARIPCgdsaWJyYXJ5GAIgASgBEhAKCHN0YW5kYXJkGAMgASgBEg8KB3J1bnRpbWUYBCABKAEiRAoHT3duQ29kZRIQCghwcmVmaXhlcxgBIAMoCRIZChFpbmZlcnJlZF9wcmVmaXhlcxgCIAMoCRIMCgRydWxlGAMgASgJIooCChZDb21wYXJlUHJvZmlsZXNSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRInCgFhGAIgASgLMhwuaGVhcnRoLnYxLkNvbXBhcmVkU2VsZWN0aW9uEicKAWIYAyABKAsyHC5oZWFydGgudjEuQ29tcGFyZWRTZWxlY3Rpb24SKwoHb3B0aW9ucxgEIAEoCzIaLmhlYXJ0aC52MS5BbmFseXNpc09wdGlvbnMSJwoGZmlsdGVyGAUgASgLMhcuaGVhcnRoLnYxLlNhbXBsZUZpbHRlchIVCg1pc19vdGhlcl9jb2RlGAYgASgIEhgKEGlzX2FnYWluc3RfcGVlcnMYByABKAgiqwUKF0NvbXBhcmVQcm9maWxlc1Jlc3BvbnNlEiIKAWEYASABKAsyFy5oZWFydGgudjEuQ29tcGFyZWRTaWRlEiIKAWIYAiABKAsyFy5oZWFydGgudjEuQ29tcGFyZWRTaWRlEisKBnNjYWxlcxgDIAEoCzIbLmhlYXJ0aC52MS5Db21wYXJpc29uU2NhbGVzEhQKDHRvdGFsX2NoYW5nZRgEIAEoARITCgtsb2FkX2NoYW5nZRgFIAEoARIYChBzYW1lX3dvcmtfY2hhbmdlGAYgASgBEhcKD3VuY2hhbmdlZF9zaGFyZRgHIAEoARInCgVncmFwaBgIIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEi4KCWZ1bmN0aW9ucxgJIAMoCzIbLmhlYXJ0aC52MS5Db21wYXJlZEZ1bmN0aW9uEhYKDmZ1bmN0aW9uX2NvdW50GAogASgNEioKBWNhbGxzGAsgAygLMhsuaGVhcnRoLnYxLkNvbXBhcmVkQ2FsbFBhaXISEgoKY2FsbF9jb3VudBgMIAEoDRIpCgdjYWxsZXJzGA0gASgLMhguaGVhcnRoLnYxLkFuYWx5c2lzR3JhcGgSKQoHY2FsbGVlcxgOIAEoCzIYLmhlYXJ0aC52MS5BbmFseXNpc0dyYXBoEiQKCG93bl9jb2RlGA8gASgLMhIuaGVhcnRoLnYxLk93bkNvZGUSIwoHZmluZGluZxgQIAEoCzISLmhlYXJ0aC52MS5GaW5kaW5nEiUKCGVzdGltYXRlGBEgASgLMhMuaGVhcnRoLnYxLkVzdGltYXRlEikKCmRpZmZlcmVuY2UYEiABKAsyFS5oZWFydGgudjEuRGlmZmVyZW5jZRIZChFsZXZlbHNfYXJlX3RvdGFscxgTIAEoCCKfAQoKRGlmZmVyZW5jZRIJCgFhGAEgASgBEgkKAWIYAiABKAESKAoFY2FsbHMYAyADKAsyGS5oZWFydGgudjEuQ2FsbERpZmZlcmVuY2USEgoKY2FsbF9jb3VudBgEIAEoDRIjCgdob3RzcG90GAUgASgLMhIuaGVhcnRoLnYxLkhvdHNwb3QSGAoQaXNfYWdhaW5zdF9wZWVycxgGIAEoCCJVCg5DYWxsRGlmZmVyZW5jZRIOCgZjYWxsZXIYASABKAkSDgoGY2FsbGVlGAIgASgJEg0KBW93bmVyGAMgASgJEgkKAWEYBCABKAESCQoBYhgFIAEoASKHAQoHSG90c3BvdBIVCg1mdW5jdGlvbl9uYW1lGAEgASgJEgwKBGZpbGUYAiABKAkSDAoEbGluZRgDIAEoDRIOCgZjYWxsZWUYBCABKAkSCQoBYRgFIAEoARIJCgFiGAYgASgBEg8KB2NhbGxlcnMYCCADKAlKBAgHEAhSDHJlYWNoZWRfZnJvbSK5AQoSRXhwbGFpblBlYWtSZXF1ZXN0EhcKD3Byb2ZpbGVfdHlwZV9pZBgBIAEoCRIWCg5sYWJlbF9zZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSFAoMd2luZG93X3N0YXJ0GAUgASgDEhIKCndpbmRvd19lbmQYBiABKAMSFgoOYmFzZWxpbmVfc3RhcnQYByABKAMSFAoMYmFzZWxpbmVfZW5kGAggASgDIvoCChNFeHBsYWluUGVha1Jlc3BvbnNlEg8KB291dGNvbWUYByABKAkSMQoLZXhwbGFuYXRpb24YCCABKAsyHC5oZWFydGgudjEuQ2hhbmdlRXhwbGFuYXRpb24SJAoBYRgCIAEoCzIZLmhlYXJ0aC52MS5NZWFzdXJlZFBlcmlvZBIkCgFiGAMgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEikKCmRpZmZlcmVuY2UYBSABKAsyFS5oZWFydGgudjEuRGlmZmVyZW5jZRIxCgtzZWxlY3Rpb25fYRgJIAEoCzIcLmhlYXJ0aC52MS5Db21wYXJlZFNlbGVjdGlvbhIxCgtzZWxlY3Rpb25fYhgKIAEoCzIcLmhlYXJ0aC52MS5Db21wYXJlZFNlbGVjdGlvbhIlCghlc3RpbWF0ZRgGIAEoCzITLmhlYXJ0aC52MS5Fc3RpbWF0ZUoECAEQAkoECAQQBVIHc3VtbWFyeVIGbGFiZWxzIpcBCgxDb21wYXJlZFNpZGUSDQoFdG90YWwYASABKAESDQoFbGV2ZWwYAiABKAESFQoNcHJvZmlsZV9jb3VudBgDIAEoARISCgpjb3ZlcmVkX21zGAQgASgBEg8KB21hdGNoZWQYBSABKAESLQoNc2VsZl9ieV9vd25lchgGIAEoCzIWLmhlYXJ0aC52MS5Pd25lclRvdGFscyI9ChBDb21wYXJpc29uU2NhbGVzEgwKBHdvcmsYASABKAESDAoEcmF0ZRgCIAEoARINCgVzaGFyZRgDIAEoASLgAQoQQ29tcGFyZWRGdW5jdGlvbhIMCgRuYW1lGAEgASgJEg0KBW93bmVyGAIgASgJEg4KBnNlbGZfYRgDIAEoARIOCgZzZWxmX2IYBCABKAESDwoHdG90YWxfYRgFIAEoARIPCgd0b3RhbF9iGAYgASgBEhgKEHNhbWVfd29ya19jaGFuZ2UYByABKAESHAoUc2FtZV93b3JrX2NoYW5nZV9sb3cYCCABKAESHQoVc2FtZV93b3JrX2NoYW5nZV9oaWdoGAkgASgBEhYKDmlzX3NpZ25pZmljYW50GAogASgIIsYBChBDb21wYXJlZENhbGxQYWlyEg4KBmNhbGxlchgBIAEoCRIOCgZjYWxsZWUYAiABKAkSDQoFb3duZXIYAyABKAkSCQoBYRgEIAEoARIJCgFiGAUgASgBEhgKEHNhbWVfd29ya19jaGFuZ2UYBiABKAESHAoUc2FtZV93b3JrX2NoYW5nZV9sb3cYByABKAESHQoVc2FtZV93b3JrX2NoYW5nZV9oaWdoGAggASgBEhYKDmlzX3NpZ25pZmljYW50GAkgASgIIngKFUdldExhYmVsVG90YWxzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhIKCm1heF92YWx1ZXMYBSABKA0iugEKFkdldExhYmVsVG90YWxzUmVzcG9uc2USMgoNcHJvZmlsZV90eXBlcxgBIAMoCzIbLmhlYXJ0aC52MS5Qcm9maWxlVHlwZVVzYWdlEiYKBmxhYmVscxgCIAMoCzIWLmhlYXJ0aC52MS5MYWJlbFRvdGFscxISCgpvbWl0c19lYnBmGAMgASgIEhUKDXJhdGVzX2Zyb21fbXMYBCABKAESGQoRbGV2ZWxzX2FyZV90b3RhbHMYBSABKAgimwEKEFByb2ZpbGVUeXBlVXNhZ2USFwoPcHJvZmlsZV90eXBlX2lkGAEgASgJEhAKCGlzX2dhdWdlGAIgASgIEg0KBXRvdGFsGAMgASgBEg0KBWxldmVsGAQgASgBEhUKDXByb2ZpbGVfY291bnQYBSABKAESEgoKY292ZXJlZF9tcxgGIAEoARITCgtpbnRlcnZhbF9tcxgHIAEoASJcCgtMYWJlbFRvdGFscxIMCgRuYW1lGAEgASgJEioKBnZhbHVlcxgCIAMoCzIaLmhlYXJ0aC52MS5MYWJlbFZhbHVlVG90YWwSEwoLdmFsdWVfY291bnQYAyABKA0iYQoPTGFiZWxWYWx1ZVRvdGFsEg0KBXZhbHVlGAEgASgJEg0KBXRvdGFsGAIgASgBEg0KBWxldmVsGAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAEitAEKFUdldEdyb3VwVG90YWxzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFwoPbGFiZWxfc2VsZWN0b3JzGAIgAygJEg0KBXN0YXJ0GAMgASgDEgsKA2VuZBgEIAEoAxIQCghncm91cF9ieRgFIAMoCRInCgZmaWx0ZXIYBiABKAsyFy5oZWFydGgudjEuU2FtcGxlRmlsdGVyEhIKCm1heF9ncm91cHMYByABKA0ibQoWR2V0R3JvdXBUb3RhbHNSZXNwb25zZRIlCgZncm91cHMYASADKAsyFS5oZWFydGgudjEuR3JvdXBUb3RhbBIUCgxpc190cnVuY2F0ZWQYAiABKAgSFgoOaXNfcHJvdmlzaW9uYWwYAyABKAgiMQoKR3JvdXBUb3RhbBIUCgxsYWJlbF92YWx1ZXMYASADKAkSDQoFdG90YWwYAiABKAEi5AEKEkxpc3RDaGFuZ2VzUmVxdWVzdBIXCg9wcm9maWxlX3R5cGVfaWQYASABKAkSFgoObGFiZWxfc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEhQKDHNlcnZpY2VfbmFtZRgFIAEoCRIWCg5pbmNsdWRlX3BvaW50cxgGIAEoCBIUCgxtYXhfc2VydmljZXMYByABKA0SEwoLc2tpcF9jaGVja3MYCCABKAgSEwoLc2tpcF9sZXZlbHMYCSABKAgSEwoLc2tpcF9wbGFjZXMYCiABKAgi6wEKE0xpc3RDaGFuZ2VzUmVzcG9uc2USKwoIc2VydmljZXMYASADKAsyGS5oZWFydGgudjEuU2VydmljZUNoYW5nZXMSGQoMZmxlZXRfY2hhbmdlGAIgASgBSACIAQESEAoIaXNfZ2F1Z2UYAyABKAgSEAoIc3RhcnRfbXMYBCABKAESDwoHc3RlcF9tcxgFIAEoARIWCg5wZW5kaW5nX2NoZWNrcxgGIAEoDRIuCg1yZXBsYWNlZF9lYnBmGAcgAygLMhcuaGVhcnRoLnYxLlJlcGxhY2VkRWJwZkIPCg1fZmxlZXRfY2hhbmdlIj8KDFJlcGxhY2VkRWJwZhIUCgxzZXJ2aWNlX25hbWUYASABKAkSGQoRcHJlZmVycmVkX3NlcnZpY2UYAiABKAkiigQKDlNlcnZpY2VDaGFuZ2VzEhQKDHNlcnZpY2VfbmFtZRgBIAEoCRINCgVsZXZlbBgCIAEoARIbCg5wcmV2aW91c19sZXZlbBgDIAEoAUgAiAEBEhoKDXBlcmlvZF9jaGFuZ2UYBCABKAFIAYgBARIhChRjaGFuZ2VfYWdhaW5zdF9mbGVldBgFIAEoAUgCiAEBEiYKBmV2ZW50cxgGIAMoCzIWLmhlYXJ0aC52MS5DaGFuZ2VFdmVudBIkCghyZWxlYXNlcxgHIAMoCzISLmhlYXJ0aC52MS5SZWxlYXNlEg4KBnBvaW50cxgIIAMoARIXCg9wcmV2aW91c19wb2ludHMYCSADKAESEwoLaW50ZXJ2YWxfbXMYCiABKAESHAoUaGFzX3JlY3VycmluZ19zcGlrZXMYCyABKAgSFQoNdmVyc2lvbl9sYWJlbBgMIAEoCRIXCg9wcm9maWxlX3R5cGVfaWQYDSABKAkSMQoPcmVjZW50X3JlbGVhc2VzGA4gAygLMhguaGVhcnRoLnYxLlJlY2VudFJlbGVhc2USEQoJYWN0aXZlX21zGA8gASgBEhkKEXNlbGVjdGVkX3ZlcnNpb25zGB4gAygJQhEKD19wcmV2aW91c19sZXZlbEIQCg5fcGVyaW9kX2NoYW5nZUIXChVfY2hhbmdlX2FnYWluc3RfZmxlZXQi4QMKC0NoYW5nZUV2ZW50EgwKBHR5cGUYASABKAkSDwoHdGltZV9tcxgCIAEoARIUCgx0b3RhbF9jaGFuZ2UYAyABKAESKQoGYmVmb3JlGAQgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEigKBWFmdGVyGAUgASgLMhkuaGVhcnRoLnYxLk1lYXN1cmVkUGVyaW9kEiMKB3JlbGVhc2UYBiABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIPCgdpc19vdmVyGAcgASgIEiMKB2ZpbmRpbmcYCCABKAsyEi5oZWFydGgudjEuRmluZGluZxIuChJjb2luY2lkaW5nX3JlbGVhc2UYCSABKAsyEi5oZWFydGgudjEuUmVsZWFzZRIXCgppc19hbm9tYWx5GAogASgISACIAQESEwoGZW5kX21zGAsgASgBSAGIAQESHwoFcGxhY2UYDCABKAsyEC5oZWFydGgudjEuUGxhY2USFQoId29ya2xvYWQYDSABKAlIAogBARIQCghtYXRjaGVycxgOIAMoCRIeChZvdGhlcl9wcm9maWxlX3R5cGVfaWRzGA8gAygJQg0KC19pc19hbm9tYWx5QgkKB19lbmRfbXNCCwoJX3dvcmtsb2FkIlgKBVBsYWNlEgwKBHR5cGUYASABKAkSDQoFbGFiZWwYAiABKAkSDgoGdmFsdWVzGAMgAygJEhIKCnBlZXJfbGV2ZWwYBCABKAESDgoGcG9pbnRzGAUgAygBIkEKDk1lYXN1cmVkUGVyaW9kEhAKCHN0YXJ0X21zGAEgASgBEg4KBmVuZF9tcxgCIAEoARINCgVsZXZlbBgDIAEoATLpCgoPQW5hbHlzaXNTZXJ2aWNlEloKDkFuYWx5emVQcm9maWxlEiAuaGVhcnRoLnYxLkFuYWx5emVQcm9maWxlUmVxdWVzdBohLmhlYXJ0aC52MS5BbmFseXplUHJvZmlsZVJlc3BvbnNlIgOQAgESXQoPQ29tcGFyZVByb2ZpbGVzEiEuaGVhcnRoLnYxLkNvbXBhcmVQcm9maWxlc1JlcXVlc3QaIi5oZWFydGgudjEuQ29tcGFyZVByb2ZpbGVzUmVzcG9uc2UiA5ACARJRCgtFeHBsYWluUGVhaxIdLmhlYXJ0aC52MS5FeHBsYWluUGVha1JlcXVlc3QaHi5oZWFydGgudjEuRXhwbGFpblBlYWtSZXNwb25zZSIDkAIBEmYKEkdldEZ1bmN0aW9uSGlzdG9yeRIkLmhlYXJ0aC52MS5HZXRGdW5jdGlvbkhpc3RvcnlSZXF1ZXN0GiUuaGVhcnRoLnYxLkdldEZ1bmN0aW9uSGlzdG9yeVJlc3BvbnNlIgOQAgESVAoMTGlzdFByb2ZpbGVzEh4uaGVhcnRoLnYxLkxpc3RQcm9maWxlc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdFByb2ZpbGVzUmVzcG9uc2UiA5ACARJUCgxHZXRMaW5lQ29zdHMSHi5oZWFydGgudjEuR2V0TGluZUNvc3RzUmVxdWVzdBofLmhlYXJ0aC52MS5HZXRMaW5lQ29zdHNSZXNwb25zZSIDkAIBEmAKEExpc3RUb3BGdW5jdGlvbnMSIi5oZWFydGgudjEuTGlzdFRvcEZ1bmN0aW9uc1JlcXVlc3QaIy5oZWFydGgudjEuTGlzdFRvcEZ1bmN0aW9uc1Jlc3BvbnNlIgOQAgESWgoOR2V0TGFiZWxUb3RhbHMSIC5oZWFydGgudjEuR2V0TGFiZWxUb3RhbHNSZXF1ZXN0GiEuaGVhcnRoLnYxLkdldExhYmVsVG90YWxzUmVzcG9uc2UiA5ACARJaCg5HZXRHcm91cFRvdGFscxIgLmhlYXJ0aC52MS5HZXRHcm91cFRvdGFsc1JlcXVlc3QaIS5oZWFydGgudjEuR2V0R3JvdXBUb3RhbHNSZXNwb25zZSIDkAIBElEKC0xpc3RDaGFuZ2VzEh0uaGVhcnRoLnYxLkxpc3RDaGFuZ2VzUmVxdWVzdBoeLmhlYXJ0aC52MS5MaXN0Q2hhbmdlc1Jlc3BvbnNlIgOQAgESVAoMTGlzdEZpbmRpbmdzEh4uaGVhcnRoLnYxLkxpc3RGaW5kaW5nc1JlcXVlc3QaHy5oZWFydGgudjEuTGlzdEZpbmRpbmdzUmVzcG9uc2UiA5ACARJdCg9SZWZyZXNoRmluZGluZ3MSIS5oZWFydGgudjEuUmVmcmVzaEZpbmRpbmdzUmVxdWVzdBoiLmhlYXJ0aC52MS5SZWZyZXNoRmluZGluZ3NSZXNwb25zZSIDkAICElcKDUFjY2VwdFJlbGVhc2USHy5oZWFydGgudjEuQWNjZXB0UmVsZWFzZVJlcXVlc3QaIC5oZWFydGgudjEuQWNjZXB0UmVsZWFzZVJlc3BvbnNlIgOQAgISWgoOVW5kb0FjY2VwdGFuY2USIC5oZWFydGgudjEuVW5kb0FjY2VwdGFuY2VSZXF1ZXN0GiEuaGVhcnRoLnYxLlVuZG9BY2NlcHRhbmNlUmVzcG9uc2UiA5ACAhJdCg9MaXN0QWNjZXB0YW5jZXMSIS5oZWFydGgudjEuTGlzdEFjY2VwdGFuY2VzUmVxdWVzdBoiLmhlYXJ0aC52MS5MaXN0QWNjZXB0YW5jZXNSZXNwb25zZSIDkAIBYgZwcm90bzM", [file_hearth_v1_findings, file_hearth_v1_functions]);
 
 /**
  * @generated from message hearth.v1.AnalyzeProfileRequest
@@ -1430,8 +1430,8 @@ export const GroupTotalSchema: GenMessage<GroupTotal> = /*@__PURE__*/
  */
 export type ListChangesRequest = Message<"hearth.v1.ListChangesRequest"> & {
   /**
-   * By default, each service is listed once for its CPU time. It is listed again for the live heap,
-   * goroutines, lock waits or wall time if that type has a regression, with only those events.
+   * By default, each service is listed once for its CPU time. It is listed again for each other type
+   * that has an anomaly or a regression, with only those events.
    *
    * @generated from field: string profile_type_id = 1;
    */
@@ -1490,6 +1490,13 @@ export type ListChangesRequest = Message<"hearth.v1.ListChangesRequest"> & {
    * @generated from field: bool skip_levels = 9;
    */
   skipLevels: boolean;
+
+  /**
+   * Saves the queries for instances and endpoints, whose anomalies are then missing.
+   *
+   * @generated from field: bool skip_places = 10;
+   */
+  skipPlaces: boolean;
 };
 
 /**
@@ -1558,127 +1565,6 @@ export const ListChangesResponseSchema: GenMessage<ListChangesResponse> = /*@__P
   messageDesc(file_hearth_v1_analysis, 29);
 
 /**
- * @generated from message hearth.v1.ListOutliersRequest
- */
-export type ListOutliersRequest = Message<"hearth.v1.ListOutliersRequest"> & {
-  /**
-   * A matcher such as `pod="a"` picks among the outliers. Other matchers also select their peers.
-   *
-   * @generated from field: string label_selector = 1;
-   */
-  labelSelector: string;
-
-  /**
-   * @generated from field: int64 start = 2;
-   */
-  start: bigint;
-
-  /**
-   * @generated from field: int64 end = 3;
-   */
-  end: bigint;
-};
-
-/**
- * Describes the message hearth.v1.ListOutliersRequest.
- * Use `create(ListOutliersRequestSchema)` to create a new message.
- */
-export const ListOutliersRequestSchema: GenMessage<ListOutliersRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 30);
-
-/**
- * @generated from message hearth.v1.ListOutliersResponse
- */
-export type ListOutliersResponse = Message<"hearth.v1.ListOutliersResponse"> & {
-  /**
-   * Within a service and profile type, the largest departure comes first.
-   *
-   * @generated from field: repeated hearth.v1.Outlier outliers = 1;
-   */
-  outliers: Outlier[];
-
-  /**
-   * If the range has too many profiles for the time budget, instances were compared only from this
-   * time on. Otherwise, it is 0.
-   *
-   * @generated from field: double compared_from_ms = 2;
-   */
-  comparedFromMs: number;
-};
-
-/**
- * Describes the message hearth.v1.ListOutliersResponse.
- * Use `create(ListOutliersResponseSchema)` to create a new message.
- */
-export const ListOutliersResponseSchema: GenMessage<ListOutliersResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 31);
-
-/**
- * @generated from message hearth.v1.Outlier
- */
-export type Outlier = Message<"hearth.v1.Outlier"> & {
-  /**
-   * @generated from field: string service_name = 1;
-   */
-  serviceName: string;
-
-  /**
-   * @generated from field: string profile_type_id = 2;
-   */
-  profileTypeId: string;
-
-  /**
-   * The label that names the instance, such as `pod`, and its value.
-   *
-   * @generated from field: string label = 3;
-   */
-  label: string;
-
-  /**
-   * @generated from field: string instance = 4;
-   */
-  instance: string;
-
-  /**
-   * The time in which its CPU time was high, or in which its heap grew.
-   *
-   * @generated from field: double start_ms = 5;
-   */
-  startMs: number;
-
-  /**
-   * @generated from field: double end_ms = 6;
-   */
-  endMs: number;
-
-  /**
-   * For CPU time, its usual level and its mean in that time. For a heap, its level at both ends.
-   *
-   * @generated from field: double usual_level = 7;
-   */
-  usualLevel: number;
-
-  /**
-   * @generated from field: double level = 8;
-   */
-  level: number;
-
-  /**
-   * The median level of its peers, measured like `level`.
-   *
-   * @generated from field: double peer_level = 9;
-   */
-  peerLevel: number;
-};
-
-/**
- * Describes the message hearth.v1.Outlier.
- * Use `create(OutlierSchema)` to create a new message.
- */
-export const OutlierSchema: GenMessage<Outlier> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 32);
-
-/**
  * @generated from message hearth.v1.ReplacedEbpf
  */
 export type ReplacedEbpf = Message<"hearth.v1.ReplacedEbpf"> & {
@@ -1700,7 +1586,7 @@ export type ReplacedEbpf = Message<"hearth.v1.ReplacedEbpf"> & {
  * Use `create(ReplacedEbpfSchema)` to create a new message.
  */
 export const ReplacedEbpfSchema: GenMessage<ReplacedEbpf> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 33);
+  messageDesc(file_hearth_v1_analysis, 30);
 
 /**
  * @generated from message hearth.v1.ServiceChanges
@@ -1816,40 +1702,46 @@ export type ServiceChanges = Message<"hearth.v1.ServiceChanges"> & {
  * Use `create(ServiceChangesSchema)` to create a new message.
  */
 export const ServiceChangesSchema: GenMessage<ServiceChanges> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 34);
+  messageDesc(file_hearth_v1_analysis, 31);
 
 /**
+ * An anomaly, a smaller lasting change of a service's total, or a regression that the totals don't
+ * show. One incident is one event, even if several types or places show it.
+ *
  * @generated from message hearth.v1.ChangeEvent
  */
 export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
   /**
-   * "step" for a lasting change, "leak" for lasting growth, or "spike" for a short rise.
+   * "leak" for the growth of a gauge, "spike" for an anomaly that ended within 30 minutes or has not
+   * lasted 15 yet, and otherwise "step".
    *
    * @generated from field: string type = 1;
    */
   type: string;
 
   /**
-   * The time at which the level moved. For a rollout, this is the arrival of the release.
+   * The time at which the level began to move. For a rollout, this is the arrival of the release.
    *
    * @generated from field: double time_ms = 2;
    */
   timeMs: number;
 
   /**
-   * `after.level / before.level - 1`, which includes any change in load.
+   * `after.level / before.level - 1`, which includes any change in load. 0 if there was nothing before.
    *
    * @generated from field: double total_change = 3;
    */
   totalChange: number;
 
   /**
+   * The level of the place before the event. For a new instance, it is that of its peers.
+   *
    * @generated from field: hearth.v1.MeasuredPeriod before = 4;
    */
   before?: MeasuredPeriod | undefined;
 
   /**
-   * For a spike, this period is the spike itself.
+   * For an anomaly, this has the present level, or the highest one if the anomaly is over.
    *
    * @generated from field: hearth.v1.MeasuredPeriod after = 5;
    */
@@ -1864,15 +1756,14 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
   release?: Release | undefined;
 
   /**
-   * True for a spike, for a lasting change that was undone, and for the return that undid it.
+   * True if the level is back or the instance has stopped, and for a rollback that brought it back.
    *
    * @generated from field: bool is_over = 7;
    */
   isOver: boolean;
 
   /**
-   * Explains the change. If the verdict is "slower", "faster" or "leak", its `change` is the
-   * event's headline number. Unset for spikes, and until the event has been checked.
+   * The verdict on the code. Unset until the event has been checked, and for most brief events.
    *
    * @generated from field: hearth.v1.Finding finding = 8;
    */
@@ -1884,6 +1775,48 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
    * @generated from field: hearth.v1.Release coinciding_release = 9;
    */
   coincidingRelease?: Release | undefined;
+
+  /**
+   * True if the level has clearly risen, by at least half.
+   *
+   * @generated from field: optional bool is_anomaly = 10;
+   */
+  isAnomaly?: boolean | undefined;
+
+  /**
+   * When it was over, if that is known.
+   *
+   * @generated from field: optional double end_ms = 11;
+   */
+  endMs?: number | undefined;
+
+  /**
+   * Unset if the event concerns the whole service or workload.
+   *
+   * @generated from field: hearth.v1.Place place = 12;
+   */
+  place?: Place | undefined;
+
+  /**
+   * Names the part of the service, such as a namespace, if it has several.
+   *
+   * @generated from field: optional string workload = 13;
+   */
+  workload?: string | undefined;
+
+  /**
+   * These select the workload and the place among the service's series, as in `pod="a"`.
+   *
+   * @generated from field: repeated string matchers = 14;
+   */
+  matchers: string[];
+
+  /**
+   * The other profile types that show the same incident.
+   *
+   * @generated from field: repeated string other_profile_type_ids = 15;
+   */
+  otherProfileTypeIds: string[];
 };
 
 /**
@@ -1891,7 +1824,52 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
  * Use `create(ChangeEventSchema)` to create a new message.
  */
 export const ChangeEventSchema: GenMessage<ChangeEvent> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 35);
+  messageDesc(file_hearth_v1_analysis, 32);
+
+/**
+ * Some instances of a service, or one of its endpoints. An event's levels are then the mean of these.
+ *
+ * @generated from message hearth.v1.Place
+ */
+export type Place = Message<"hearth.v1.Place"> & {
+  /**
+   * "instance", "new instance" or "endpoint".
+   *
+   * @generated from field: string type = 1;
+   */
+  type: string;
+
+  /**
+   * @generated from field: string label = 2;
+   */
+  label: string;
+
+  /**
+   * @generated from field: repeated string values = 3;
+   */
+  values: string[];
+
+  /**
+   * The level of the other instances at the same time, or that of the rest of the service.
+   *
+   * @generated from field: double peer_level = 4;
+   */
+  peerLevel: number;
+
+  /**
+   * The level of the first value over time, like `ServiceChanges.points`.
+   *
+   * @generated from field: repeated double points = 5;
+   */
+  points: number[];
+};
+
+/**
+ * Describes the message hearth.v1.Place.
+ * Use `create(PlaceSchema)` to create a new message.
+ */
+export const PlaceSchema: GenMessage<Place> = /*@__PURE__*/
+  messageDesc(file_hearth_v1_analysis, 33);
 
 /**
  * @generated from message hearth.v1.MeasuredPeriod
@@ -1918,7 +1896,7 @@ export type MeasuredPeriod = Message<"hearth.v1.MeasuredPeriod"> & {
  * Use `create(MeasuredPeriodSchema)` to create a new message.
  */
 export const MeasuredPeriodSchema: GenMessage<MeasuredPeriod> = /*@__PURE__*/
-  messageDesc(file_hearth_v1_analysis, 36);
+  messageDesc(file_hearth_v1_analysis, 34);
 
 /**
  * Tells which code uses a resource, and how that has changed. Query frontends serve this API under
@@ -2027,7 +2005,7 @@ export const AnalysisService: GenService<{
     output: typeof GetGroupTotalsResponseSchema;
   },
   /**
-   * Returns the level, lasting changes, spikes and releases of every service.
+   * Returns the level, anomalies, lasting changes and releases of every service.
    *
    * @generated from rpc hearth.v1.AnalysisService.ListChanges
    */
@@ -2035,16 +2013,6 @@ export const AnalysisService: GenService<{
     methodKind: "unary";
     input: typeof ListChangesRequestSchema;
     output: typeof ListChangesResponseSchema;
-  },
-  /**
-   * Names the instances whose CPU time or live heap has departed from that of their peers.
-   *
-   * @generated from rpc hearth.v1.AnalysisService.ListOutliers
-   */
-  listOutliers: {
-    methodKind: "unary";
-    input: typeof ListOutliersRequestSchema;
-    output: typeof ListOutliersResponseSchema;
   },
   /**
    * Returns the slowdowns and leaks that `RefreshFindings` has stored. It reads no profiles.

@@ -1,0 +1,258 @@
+import { type LabeledUsage, measureUsage } from "@hearth/analysis";
+import { seededRandom } from "@hearth/runtime";
+import { MINUTE_MS } from "@hearth/runtime/time-units";
+import { describe, expect, it } from "@jest/globals";
+
+import { CPU, GRID, HEAP, report } from "../../test/simulated-service.ts";
+
+const LOCKS = "mutex:delay:nanoseconds:contentions:count";
+const WALL = "wall:wall:nanoseconds:wall:nanoseconds";
+const ALLOCATIONS = "memory:alloc_space:bytes:space:bytes";
+const GOROUTINES = "goroutine:goroutine:count:goroutine:count";
+
+/** Each type has a short name, and the usual level of a pod. */
+const TYPES = new Map([
+  [CPU, { name: "cpu", level: 0.2e9 }],
+  [LOCKS, { name: "locks", level: 0.01e9 }],
+  [WALL, { name: "wall", level: 0.3e9 }],
+  [ALLOCATIONS, { name: "allocations", level: 5e6 }],
+  [HEAP, { name: "heap", level: 50e6 }],
+  [GOROUTINES, { name: "goroutines", level: 100 }],
+]);
+
+/** Returns a pod's level as a multiple of the usual one, or 0 while it sends no profiles. */
+type Script = (minute: number, pod: number) => number;
+type Scripts = Readonly<Record<string, Script>>;
+
+/** There is a profile every 15 seconds, which is off by up to 10%. */
+function usageOf(type: string, script: (minute: number) => number, seed: number, lastMinute: number) {
+  const random = seededRandom(seed);
+  const scale = TYPES.get(type)!.level * (type === HEAP || type === GOROUTINES ? 1 : 15);
+  const minutes = Array.from({ length: 4 * lastMinute }, (_, i) => i / 4).filter(
+    (minute) => script(minute) > 0,
+  );
+  const totals = minutes.map((minute) => scale * script(minute) * (0.9 + 0.2 * random.next()));
+  return measureUsage([{ timesMs: minutes.map((minute) => minute * MINUTE_MS), totals }], GRID, 15_000);
+}
+
+function podsOf(scripts: Scripts, { podCount = 3, lastMinute = 360 } = {}): LabeledUsage[] {
+  return Object.entries({ [CPU]: () => 1, ...scripts })
+    .flatMap(([type, script]: [string, Script]) =>
+      Array.from({ length: podCount }, (_, pod) => ({
+        labels: { service_name: "api", __profile_type__: type, pod: `${pod}` },
+        ...usageOf(type, (minute) => script(minute, pod), pod + 1, lastMinute),
+      })),
+    )
+    .filter(({ profileCount }) => profileCount > 0);
+}
+
+function eventsOf(instances: readonly LabeledUsage[], endpoints: readonly LabeledUsage[] = []) {
+  return report(instances, { places: { grid: GRID, instances, endpoints } }).services.flatMap(
+    ({ profileTypeId, events }) => events.map((event) => ({ ...event, profileTypeId })),
+  );
+}
+
+/** Writes each event as its type, its place, its factor to one digit, and whether it is over. */
+function summarize(events: ReturnType<typeof eventsOf>): string {
+  return events
+    .map(({ profileTypeId, place, before, after, isOver }) => {
+      const factor = before.level > 0 ? `${Number((after.level / before.level).toPrecision(1))}x` : "from 0";
+      const where = place ? `${place.type} ${place.values.toSorted().join("+")}` : "all";
+      return `${TYPES.get(profileTypeId)!.name} ${where} ${factor}${isOver ? " over" : ""}`;
+    })
+    .join(", ");
+}
+
+const during =
+  (start: number, end: number, factor: number) =>
+  (minute: number): number =>
+    minute >= start && minute < end ? factor : 1;
+const growing =
+  (start: number, perMinute: number) =>
+  (minute: number): number =>
+    1 + Math.max(0, minute - start) * perMinute;
+const firstPod =
+  (levelAt: (minute: number) => number): Script =>
+  (minute, pod) =>
+    pod === 0 ? levelAt(minute) : 1;
+const warmUpAt = (start: number, minute: number): number => 1 + 4 * Math.exp((start - minute) / 2);
+const hourlyJob = (minute: number): number => during(10, 16, 3)(minute % 60);
+
+describe.each([3, 15])("among %d pods", (podCount) => {
+  const found = (scripts: Scripts): string => summarize(eventsOf(podsOf(scripts, { podCount })));
+
+  it.each<[string, string, Scripts]>([
+    ["a spike of all pods that goes on", "cpu all 4x", { [CPU]: during(350, 360, 4) }],
+    ["a step three minutes ago", "cpu all 2x", { [CPU]: during(357, 360, 2) }],
+    ["a spike of one pod", "cpu instance 0 5x over", { [CPU]: firstPod(during(300, 303, 5)) }],
+    ["a lasting rise of one pod", "cpu instance 0 3x", { [CPU]: firstPod(during(200, 360, 3)) }],
+    [
+      "a spike of two pods",
+      "cpu instance 0+1 4x over",
+      { [CPU]: (minute, pod) => (pod < 2 ? during(300, 310, 4)(minute) : 1) },
+    ],
+    [
+      "a spike of one pod under rising load",
+      "cpu instance 0 5x over",
+      { [CPU]: (minute, pod) => firstPod(during(300, 305, 5))(minute, pod) * (1 + minute / 720) },
+    ],
+    [
+      "a new pod that is costly from its start",
+      "cpu new instance 0 5x",
+      { [CPU]: firstPod((minute) => (minute < 320 ? 0 : 5)) },
+    ],
+    [
+      "a spike that leaves a lasting rise",
+      "cpu all 2x, cpu all 10x over",
+      { [CPU]: (minute) => (minute < 340 ? 1 : minute < 344 ? 12 : 2) },
+    ],
+    [
+      "a spike between the runs of a job",
+      "cpu all 3x over",
+      { [CPU]: (minute) => hourlyJob(minute) * during(285, 291, 3)(minute) },
+    ],
+    ["a leak in all pods", "heap all 10x", { [HEAP]: growing(300, 0.15) }],
+    ["a slow leak in all pods", "heap all 3x", { [HEAP]: growing(160, 0.01) }],
+    ["a leak in one pod", "heap instance 0 10x", { [HEAP]: firstPod(growing(300, 0.15)) }],
+    ["a leak of goroutines", "goroutines all 7x", { [GOROUTINES]: growing(330, 0.2) }],
+    [
+      "a leak that kills its pod",
+      "heap instance 0 6x over",
+      Object.fromEntries(
+        [CPU, HEAP].map((type) => [
+          type,
+          (minute: number, pod: number) => {
+            if (pod > 0) return minute >= 330 && type === CPU ? podCount / (podCount - 1) : 1;
+            return minute >= 330 ? 0 : type === HEAP ? growing(280, 0.1)(minute) : 1;
+          },
+        ]),
+      ),
+    ],
+    ["more allocations", "allocations all 3x", { [ALLOCATIONS]: during(340, 360, 3) }],
+    ["a lock on one pod", "locks instance 0 800x over", { [LOCKS]: firstPod(during(330, 340, 800)) }],
+    [
+      "a lock on one pod of a service that never waited",
+      "locks instance 0 from 0 over",
+      { [LOCKS]: (minute, pod) => (pod === 0 && minute >= 330 && minute < 340 ? 800 : 0) },
+    ],
+  ])("%s is listed as %j", (_, expected, scripts) => {
+    expect(found(scripts)).toBe(expected);
+  });
+
+  it.each<[string, Scripts]>([
+    ["a pod that was always larger", { [CPU]: firstPod(() => 5), [HEAP]: firstPod(() => 5) }],
+    ["a job on all pods", { [CPU]: hourlyJob }],
+    ["a job on one pod", { [CPU]: firstPod(hourlyJob) }],
+    [
+      "a task that each pod runs in turn",
+      { [CPU]: (minute, pod) => during(0, 4, 4)((minute + 37 * pod) % 110) },
+    ],
+    ["a stalled pod that recovers", { [ALLOCATIONS]: firstPod(during(200, 300, 0.01)) }],
+    [
+      "the warm-up after a restart",
+      { [CPU]: firstPod((minute) => (minute < 299 ? 1 : minute < 300 ? 0 : warmUpAt(300, minute))) },
+    ],
+    [
+      "a rolling restart",
+      {
+        [CPU]: (minute, pod) => {
+          const start = 300 + (12 * pod) / podCount;
+          return minute < start - 1 ? 1 : minute < start ? 0 : warmUpAt(start, minute);
+        },
+      },
+    ],
+    [
+      "scaling in",
+      Object.fromEntries(
+        [CPU, GOROUTINES].map((type): [string, Script] => [
+          type,
+          (minute, pod) => (minute < 300 ? 1 : pod < podCount / 3 ? 0 : 1.5),
+        ]),
+      ),
+    ],
+    ["the garbage in a heap", { [HEAP]: (minute, pod) => 1 + ((minute / 17 + pod / 7) % 1) }],
+    [
+      "a heap that fills once",
+      Object.fromEntries(
+        [CPU, HEAP].map((type) => [
+          type,
+          firstPod((minute) =>
+            minute >= 299 && minute < 300
+              ? 0
+              : minute < 300 || type === CPU
+                ? 1
+                : Math.min(1, (minute - 298) / 20),
+          ),
+        ]),
+      ),
+    ],
+    ["waiting that holds nobody up", { [LOCKS]: during(330, 360, 1 + 3 / podCount) }],
+  ])("%s is no anomaly", (_, scripts) => {
+    expect(found(scripts)).toBe("");
+  });
+});
+
+describe("an anomaly", () => {
+  it("keeps its start and its first level as time passes", () => {
+    const seen = [230, 260, 310, 360].flatMap((lastMinute) =>
+      eventsOf(podsOf({ [HEAP]: growing(210, 0.2) }, { lastMinute })),
+    );
+    expect(seen.map(({ type, timeMs }) => [type, Math.round(timeMs / MINUTE_MS / 5) * 5])).toEqual(
+      Array.from({ length: 4 }, () => ["leak", 210]),
+    );
+    expect(seen.map(({ totalChange }) => Math.round(totalChange / 5) * 5)).toEqual([5, 10, 20, 30]);
+  });
+
+  it("has the times of a spike, and the matcher of its place", () => {
+    expect(eventsOf(podsOf({ [CPU]: firstPod(during(300, 305, 5)) }))).toMatchObject([
+      { type: "spike", timeMs: 300 * MINUTE_MS, endMs: 305 * MINUTE_MS, matchers: ['pod="0"'] },
+    ]);
+  });
+
+  it("is found five minutes into the life of a service", () => {
+    const script: Script = (minute) => (minute < 350 ? 0 : during(356, 360, 4)(minute));
+    expect(summarize(eventsOf(podsOf({ [CPU]: script })))).toBe("cpu all 4x");
+  });
+
+  it("is listed even if all services have it", () => {
+    const usages = [1, 2, 3, 4, 5, 6].flatMap((i) =>
+      podsOf({ [CPU]: during(350, 360, 3) }).map((usage) => ({
+        ...usage,
+        labels: { ...usage.labels, service_name: `api-${i}` },
+      })),
+    );
+    expect(eventsOf(usages)).toHaveLength(6);
+  });
+
+  it("is placed in the endpoint that has it", () => {
+    const search = (minute: number): number => 0.25 * during(340, 360, 5)(minute);
+    const instances = podsOf({ [CPU]: (minute) => 0.75 + search(minute) });
+    const labels = { service_name: "api", __profile_type__: CPU, endpoint: "/search" };
+    const endpoints = [{ labels, ...usageOf(CPU, (minute) => 3 * search(minute), 1, 360) }];
+    expect(summarize(eventsOf(instances, endpoints))).toBe("cpu endpoint /search 5x");
+  });
+});
+
+describe("one incident that several types show", () => {
+  const spike = during(340, 360, 4);
+
+  it.each<[string, string, Scripts]>([
+    ["work", CPU, { [CPU]: spike, [WALL]: during(340, 360, 3), [ALLOCATIONS]: during(340, 360, 9) }],
+    ["a lock", LOCKS, { [LOCKS]: during(340, 360, 500), [WALL]: during(340, 360, 17), [GOROUTINES]: spike }],
+    ["a wait for another service", WALL, { [CPU]: during(340, 360, 1.8), [WALL]: during(340, 360, 9) }],
+    ["a leak", HEAP, { [HEAP]: growing(300, 0.2), [CPU]: growing(300, 0.02) }],
+  ])("is one entry for %s", (_, profileTypeId, scripts) => {
+    const otherProfileTypeIds = Object.keys(scripts).filter((id) => id !== profileTypeId);
+    expect(eventsOf(podsOf(scripts))).toMatchObject([
+      { profileTypeId, otherProfileTypeIds: expect.arrayContaining(otherProfileTypeIds) },
+    ]);
+  });
+
+  it("is not joined with one on another pod", () => {
+    const scripts: Scripts = {
+      [CPU]: firstPod(spike),
+      [ALLOCATIONS]: (minute, pod) => (pod === 1 ? spike(minute) : 1),
+    };
+    expect(summarize(eventsOf(podsOf(scripts)))).toBe("cpu instance 0 4x, allocations instance 1 4x");
+  });
+});

@@ -1,0 +1,129 @@
+/*
+ * A rise that keeps coming and going is a routine, such as a scheduled job or the garbage in a heap.
+ * We look for the other times in the measured levels, where even a rise that was cut short shows.
+ */
+import { between, median, present } from "@hearth/analysis/statistics";
+import { DAY_MS } from "@hearth/runtime/time-units";
+
+import { ANOMALY } from "../thresholds.ts";
+import { type Candidate, findCandidates, gainOf, type Series } from "./candidates.ts";
+import type { Span } from "./timeline.ts";
+
+type Levels = readonly number[];
+
+/** A run of steps above the levels around it. */
+interface Rise extends Span {
+  readonly height: number;
+}
+
+/**
+ * Returns the candidates of a series that are no routine, and those that are. Routines distort the
+ * start and the levels of an anomaly, so we cut them out and fit the series again.
+ *
+ * @param peers - the levels of similar places, whose rises count too.
+ */
+export function findBesideRoutines(
+  series: Series,
+  peers: readonly Levels[] = [],
+): { unusual: Candidate[]; routines: Candidate[] } {
+  const divided = (candidates: readonly Candidate[]) => {
+    const routines = candidates.filter(
+      (each) => (each.isClear || each.isLasting) && isRoutine(each, series, peers),
+    );
+    return { routines, unusual: candidates.filter((each) => !routines.includes(each)) };
+  };
+  const first = divided(findCandidates(series));
+  const spikes = first.routines.filter(({ event }) => event.type === "spike" && event.isOver);
+  if (spikes.length === 0) return first;
+  const gain = median(spikes.map(({ event }) => gainOf(event)));
+  const length = median(spikes.map(({ event, untilMs }) => untilMs - event.timeMs)) / series.grid.stepMs;
+  const plainLevels = [...series.plainLevels];
+  for (const { start, end, height } of risesOf(
+    series.levels,
+    ANOMALY.minLikeness * gain,
+    Math.ceil(2 * length + 2),
+  )) {
+    const isAlike = ANOMALY.minLikeness * Math.max(height / gain, (end - start - 1) / length) <= 1;
+    if (isAlike) plainLevels.fill(NaN, Math.max(0, start - 1), end + 1);
+  }
+  const second = divided(findCandidates({ ...series, plainLevels }));
+  return { unusual: second.unusual, routines: [...first.routines, ...second.routines] };
+}
+
+function isRoutine(
+  { event, untilMs }: Candidate,
+  { grid, levels: own, minRise }: Series,
+  peers: readonly Levels[],
+): boolean {
+  const height = ANOMALY.minLikeness * gainOf(event);
+  if (height <= 0) return false;
+  const stepAt = (timeMs: number): number => (timeMs - grid.startMs) / grid.stepMs;
+  const [start, end] = [stepAt(event.timeMs), stepAt(untilMs)];
+  const reach = Math.ceil(Math.max(ANOMALY.briefMs / grid.stepMs, 2 * (end - start)));
+  const length = between(own, start, end).filter((level) => level >= event.before.level + height).length;
+  const isAsLong = (other: Span): boolean =>
+    other.end - other.start >= Math.max(ANOMALY.minLikeness * length - 1, ANOMALY.minRiseMs / grid.stepMs);
+  const isCutShort = (other: Span): boolean => !(own[other.start - 1]! >= 0 && own[other.end]! >= 0);
+  // A leak that keeps killing one instance also comes and goes, but not in its peers.
+  const inOwn = event.type === "leak" && peers.length > 0 ? [] : risesOf(own, height, reach);
+  const inPeers = peers.flatMap((levels) => {
+    // A larger instance varies by more.
+    const scale = Math.max(1, (median(levels) + minRise) / (event.before.level + minRise));
+    return risesOf(levels, scale * height, reach).filter(isAsLong);
+  });
+  const others = distinctTimes([
+    ...inOwn.filter((other) => isAsLong(other) || isCutShort(other)),
+    ...inPeers,
+  ]).filter((other) => other.end < start || other.start > end);
+  const isDaily = (other: Span): boolean =>
+    Math.abs(Math.abs(other.start - start) * grid.stepMs - DAY_MS) <= ANOMALY.briefMs;
+  // Rises that keep to a schedule don't explain one at another time.
+  const irregular = others.filter((other) => !isOnSchedule({ start: other.start, end: other.start }, others));
+  const due = { start: start - median(others.map((other) => other.end - other.start)) / 2, end };
+  return isOnSchedule(due, others) || irregular.length + 1 >= ANOMALY.routineCount || others.some(isDaily);
+}
+
+/** Tells whether a rise that starts within `span` makes three evenly spaced ones with two others. */
+function isOnSchedule(span: Span, others: readonly Span[]): boolean {
+  const starts = others.map(({ start }) => start).filter((start) => start < span.start || start > span.end);
+  // The start of each of the three may be off by a step.
+  const isDue = (step: number): boolean => step >= span.start - 2 && step <= span.end + 2;
+  const gaps = starts.slice(1).map((next, i) => next - starts[i]!);
+  return gaps.some((gap, i) => {
+    // A run is missing in the middle only if no two other runs are as far apart.
+    const lacksMiddle = gaps.every((other, j) => j === i || Math.abs(other - gap) > 4);
+    return (
+      isDue(starts[i]! - gap) || isDue(starts[i]! + 2 * gap) || (lacksMiddle && isDue(starts[i]! + gap / 2))
+    );
+  });
+}
+
+/** Joins the spans that overlap, and sorts them. */
+function distinctTimes(spans: readonly Span[]): Span[] {
+  const joined: Span[] = [];
+  for (const { start, end } of spans.toSorted((a, b) => a.start - b.start)) {
+    const last = joined.at(-1);
+    if (last && start <= last.end)
+      joined[joined.length - 1] = { start: last.start, end: Math.max(last.end, end) };
+    else joined.push({ start, end });
+  }
+  return joined;
+}
+
+/** Finds the runs of steps that are `minHeight` above the lower levels within `reach` of them. */
+function risesOf(levels: Levels, minHeight: number, reach: number): Rise[] {
+  const rises: Rise[] = [];
+  let [start, floor] = [0, NaN];
+  for (let step = 0; step <= levels.length; step++) {
+    if (step % Math.ceil(reach / 4) === 0) floor = lowerQuartile(between(levels, step - reach, step + reach));
+    if (levels[step]! >= floor + minHeight) continue;
+    if (step > start) rises.push({ start, end: step, height: median(levels.slice(start, step)) - floor });
+    start = step + 1;
+  }
+  return rises;
+}
+
+function lowerQuartile(levels: Levels): number {
+  const middle = median(levels);
+  return median(present(levels).filter((level) => level <= middle));
+}

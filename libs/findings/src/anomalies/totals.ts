@@ -1,0 +1,98 @@
+/* Finds the anomalies and the lasting changes in the total of a service, or of one workload of it. */
+import type { ChangeEvent } from "../changes/change-report.ts";
+import { MAX_ROLLOUT_MS, type Rollout } from "../changes/releases.ts";
+import { ANOMALY } from "../thresholds.ts";
+import { type Candidate, mayRise, type Series } from "./candidates.ts";
+import { findBesideRoutines } from "./routines.ts";
+import { meanDuring } from "./timeline.ts";
+
+export interface Total extends Series {
+  /** The number of profiles in each step, which shows how many instances ran. */
+  readonly counts: readonly number[];
+  readonly rollouts: readonly Rollout[];
+  /** How all services move together. Without it, small rises and falls are not looked for. */
+  readonly trend: readonly number[] | undefined;
+  /** The service's CPU time in each step, which shows its load. */
+  readonly load: readonly number[] | undefined;
+}
+
+export interface TotalChanges {
+  /** The clear rises, whether they are brief or lasting. */
+  readonly anomalies: readonly ChangeEvent[];
+  /** The lasting rises and falls of any size, which are worth a check. */
+  readonly steps: readonly ChangeEvent[];
+  /** The times at which a step only restored an earlier level. */
+  readonly returnsMs: ReadonlySet<number>;
+  readonly routinesMs: readonly number[];
+}
+
+/** Totals cannot tell whether a release is responsible, so these events never blame one. */
+export function findInTotal(total: Total): TotalChanges {
+  const { unusual = [], routines = [] } = total.trend || mayRise(total) ? findBesideRoutines(total) : {};
+  const eventOf = ({ event }: Candidate): ChangeEvent =>
+    withRelease(event.isAnomaly && followsLoad(event, total) ? { ...event, isAnomaly: false } : event, total);
+  const hasMoved = (each: Candidate): boolean => isBeyondFleet(eventOf(each), total);
+  const isStep = (each: Candidate): boolean =>
+    unusual.includes(each) && each.isLasting && each.event.type !== "spike" && hasMoved(each);
+  const steps: ChangeEvent[] = [];
+  const returnsMs = new Set<number>();
+  for (const step of unusual.filter(isStep)) {
+    const event = eventOf(step);
+    // If all services have fallen, and only one rises again, it does more than return.
+    if (!step.undoes || !hasMoved(step.undoes)) steps.push({ ...event, isOver: event.endMs !== undefined });
+    else if (isStep(step.undoes)) {
+      steps.push(event);
+      returnsMs.add(event.timeMs);
+    }
+  }
+  return {
+    anomalies: unusual.map(eventOf).filter(({ isAnomaly }) => isAnomaly),
+    steps,
+    returnsMs,
+    routinesMs: routines.filter(({ isClear }) => isClear).map(({ event }) => event.timeMs),
+  };
+}
+
+/** Tells whether a level has moved enough, both by itself and against the other services. */
+function isBeyondFleet(
+  { before, after, coincidingRelease }: ChangeEvent,
+  { trend, counts, grid }: Total,
+): boolean {
+  if (!trend) return false;
+  const own = after.level / before.level;
+  const relative = own / (meanDuring(trend, grid, after) / meanDuring(trend, grid, before));
+  // Each instance has fixed costs, so twice as many need a little more for the same work.
+  const scaling = meanDuring(counts, grid, after) / meanDuring(counts, grid, before);
+  if (Math.log(scaling) / Math.log(own) > 1 / ANOMALY.endShare) return false;
+  const least = ANOMALY.minLastingChange[coincidingRelease ? "withRelease" : "without"];
+  return Math.min(own, relative) >= 1 + least || Math.max(own, relative) <= 1 - least;
+}
+
+/**
+ * A gauge's mean per instance also rises when fewer instances share the work. And it may grow all
+ * morning with the traffic, as slowly as a leak does.
+ */
+function followsLoad(
+  { timeMs, before, after }: ChangeEvent,
+  { isGauge, counts, load, grid }: Total,
+): boolean {
+  const factorOf = (levels: readonly number[]): number =>
+    meanDuring(levels, grid, after) / meanDuring(levels, grid, before);
+  const isSlow = after.startMs - timeMs > MAX_ROLLOUT_MS;
+  const expected = (before.level * (load && isSlow ? factorOf(load) : 1)) / Math.min(1, factorOf(counts));
+  return isGauge && after.level < ANOMALY.minFactor * expected;
+}
+
+/** Notes a release that arrived while the level moved, or shortly before. */
+function withRelease(event: ChangeEvent, { rollouts, grid }: Total): ChangeEvent {
+  const { timeMs, before, after } = event;
+  const latestMs = (timeMs + after.startMs) / 2 + 2 * grid.stepMs;
+  const earliestMs = timeMs - (event.type === "spike" ? ANOMALY.warmUpMs : MAX_ROLLOUT_MS);
+  const release = rollouts.findLast(
+    (each) => each.release.timeMs >= earliestMs && each.release.timeMs < latestMs,
+  )?.release;
+  if (!release) return event;
+  const isAtStart =
+    release.timeMs >= before.endMs - grid.stepMs && release.timeMs <= after.startMs + grid.stepMs;
+  return { ...event, coincidingRelease: release, ...(isAtStart && { timeMs: release.timeMs }) };
+}

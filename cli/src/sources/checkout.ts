@@ -21,7 +21,7 @@ import {
   splitLines,
   type Row,
 } from "@hearth/reports/text/source-listing";
-import { matchPaths, segmentsOf } from "@hearth/reports/text/source-paths";
+import { findInCheckout, segmentsOf } from "@hearth/reports/text/source-paths";
 import { reportsOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdicts";
 
 import type { Context } from "../define-command.ts";
@@ -63,7 +63,9 @@ export async function readTrackedFile(wanted: WantedFile, { cwd, env }: GitOptio
   const inRoot = { cwd: root, env };
   const list = await git(["ls-files", "-z", "--recurse-submodules"], inRoot, MAX_LIST_BYTES);
   const rootPath = wanted.rootPath || relative(root, await realpath(cwd));
-  const [path, otherMatch] = matchPaths({ ...wanted, rootPath }, list?.split("\0") ?? []);
+  const [path, otherMatch] = await findInCheckout({ ...wanted, rootPath }, list?.split("\0") ?? [], (each) =>
+    readPlainFile(join(root, each)),
+  );
   if (path === undefined) throw new FailedPreconditionError("Git tracks no such source file here");
   if (otherMatch !== undefined)
     throw new FailedPreconditionError(

@@ -4,7 +4,12 @@
  * use a file input, because `showDirectoryPicker` needs both Chromium and HTTPS.
  */
 import { MAX_SOURCE_BYTES } from "@hearth/reports/text/source-listing";
-import { isSourceFile, matchPaths, segmentsOf, type ProfiledFile } from "@hearth/reports/text/source-paths";
+import {
+  findInCheckout,
+  isSourceFile,
+  segmentsOf,
+  type ProfiledFile,
+} from "@hearth/reports/text/source-paths";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 
@@ -45,11 +50,16 @@ export function FolderButton(): VNode {
 
 /** @throws {Error} with the reason, unless exactly one file fits and can be read. */
 export async function readFromFolder(folder: SourceFolder, wanted: ProfiledFile): Promise<SourceFile> {
-  const sameNameFiles = (await folder.filesByName).get(segmentsOf(wanted.localPath).at(-1) ?? "") ?? [];
+  const byName = await folder.filesByName;
+  const names = [segmentsOf(wanted.localPath).at(-1) ?? "", "go.mod"];
   const files = new Map(
-    sameNameFiles.map((file) => [file.webkitRelativePath.slice(folder.name.length + 1), file]),
+    names
+      .flatMap((name) => byName.get(name) ?? [])
+      .map((file) => [file.webkitRelativePath.slice(folder.name.length + 1), file]),
   );
-  const [path = "", otherMatch] = matchPaths(wanted, [...files.keys()]);
+  const [path = "", otherMatch] = await findInCheckout(wanted, [...files.keys()], (each) =>
+    files.get(each)!.slice(0, MAX_SOURCE_BYTES).text(),
+  );
   const file = files.get(path);
   if (!file) throw new Error(`the folder ${folder.name} has no such source file`);
   if (otherMatch) throw new Error(`it may be ${path} or ${otherMatch}; open the service’s own folder`);
@@ -65,7 +75,7 @@ async function indexFiles(files: FileList): Promise<Map<string, File[]>> {
   const byName = new Map<string, File[]>();
   for (let index = 0; index < files.length; index++) {
     const file = files[index]!;
-    if (isSourceFile(file.name)) {
+    if (isSourceFile(file.name) || file.name === "go.mod") {
       if (!byName.has(file.name)) byName.set(file.name, []);
       byName.get(file.name)!.push(file);
     }

@@ -42,6 +42,8 @@ it.each([
   ["git.example/acme/shop/api/a.go", "api", "api/a.go"],
   ["shop/Cart.java", "", "src/main/java/shop/Cart.java"],
   ["/app/node_modules/x/a.js", "", ""],
+  ["/go/pkg/mod/acme.io/shop/api/v2@v2.0.1/cart/a.go", "", "api/cart/a.go"],
+  ["/go/pkg/mod/rare.io/db@v1.0.0/a.go", "", ""],
   ["/unknown/a.js", "", ""],
 ])("%s with the root %j is linked as %j", (localPath, rootPath, want) => {
   expect(guessPath({ localPath, rootPath, functionName: "shop.Cart.add" }, "acme/shop", ["/opt/shop/"])).toBe(

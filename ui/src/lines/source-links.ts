@@ -1,4 +1,11 @@
-import { candidatePaths, isAbsolute, segmentsOf, type ProfiledFile } from "@hearth/reports/text/source-paths";
+import {
+  candidatePaths,
+  foldersOfModule,
+  goModuleFile,
+  isAbsolute,
+  segmentsOf,
+  type ProfiledFile,
+} from "@hearth/reports/text/source-paths";
 
 /** A tenant's settings for links to its Git host. */
 export interface LinkSettings {
@@ -52,6 +59,9 @@ export function repositoryName(address: string): string {
  * @returns "" for a dependency, and for an absolute path that is in no known folder.
  */
 export function guessPath(file: ProfiledFile, repository: string, buildFolders: readonly string[]): string {
+  const installed = goModuleFile(file.localPath);
+  const folders = installed && foldersOfModule(installed.module.replace(/\/v\d{1,4}$/u, ""), repository);
+  if (folders) return [...folders, installed.path].join("/");
   if (candidatePaths(file).length === 0) return "";
   const path = `/${segmentsOf(file.localPath).join("/")}`;
   const below = (folders: readonly string[]): string | undefined => {

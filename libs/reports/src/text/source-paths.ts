@@ -25,6 +25,9 @@ const SOURCE_EXTENSIONS = new Set(
 const INSTALLATION = /^(?:node_modules|(?:site|dist)-packages|\.cargo|python\d\.\d+t?)$|@v\d/u;
 const RUNTIME_PATH = /^(?:node:|\$GOROOT\/|\/rustc\/|\/usr\/(?:local|lib)\/go[\d.-]*\/)/u;
 
+const GO_MODULE_CACHE = "/pkg/mod/";
+const GO_MODULE_FILE = /^([^@]+)@(v\d[^/]*)\/(.+)$/s;
+
 export function isSourceFile(path: string): boolean {
   const dot = path.lastIndexOf(".");
   return dot > 0 && SOURCE_EXTENSIONS.has(path.slice(dot + 1).toLowerCase());
@@ -42,14 +45,72 @@ export function segmentsOf(path: string): string[] {
   return all.slice(all.lastIndexOf("..") + 1);
 }
 
+/** Splits the path of a file in a downloaded Go module. Returns undefined for any other file. */
+export function goModuleFile(
+  localPath: string,
+): { module: string; version: string; path: string } | undefined {
+  if (!/\.(?:go|s)$/.test(localPath)) return undefined;
+  const whole = localPath.replaceAll("\\", "/");
+  // After `-trimpath`, a path starts with its module.
+  const cache = whole.lastIndexOf(GO_MODULE_CACHE, whole.lastIndexOf("@v"));
+  const inCache = cache < 0 ? whole : whole.slice(cache + GO_MODULE_CACHE.length);
+  const [, escaped, version = "", path = ""] = GO_MODULE_FILE.exec(inCache) ?? [];
+  // The cache writes a capital letter such as `X` as `!x`.
+  const module = escaped?.replaceAll(/!(.)/gu, (_, letter: string) => letter.toUpperCase());
+  return module === undefined ? undefined : { module, version, path };
+}
+
 /**
- * Finds a file among the paths of a checkout.
+ * Returns the folders of a Go module inside a repository, or undefined if the module's path lacks
+ * the repository's name. Only that name is compared, because many modules have a host of their own.
+ *
+ * @param repository - a name such as `acme/shop`.
+ */
+export function foldersOfModule(module: string, repository: string): string[] | undefined {
+  const segments = module.split("/");
+  const index = segments.lastIndexOf(repository.split("/").at(-1)!);
+  return index < 0 ? undefined : segments.slice(index + 1);
+}
+
+/**
+ * Finds a file in a checkout. A downloaded Go module may be a dependency or the program itself, so
+ * the checkout's `go.mod` decides whether its file of the same name is meant.
+ *
+ * @param paths - see {@link matchPaths}. They must include the files named `go.mod`.
+ * @param read - returns the text of one of the `paths`.
+ */
+export async function findInCheckout(
+  file: Omit<ProfiledFile, "functionName">,
+  paths: readonly string[],
+  read: (path: string) => Promise<string>,
+): Promise<string[]> {
+  const wanted = goModuleFile(file.localPath);
+  if (!wanted) return matchPaths(file, paths);
+  const found = [];
+  for (const path of paths.filter((each) => `/${each}`.endsWith(`/${wanted.path}`))) {
+    const folder = path.slice(0, -wanted.path.length);
+    const goMod = paths.includes(`${folder}go.mod`)
+      ? await read(`${folder}go.mod`).catch(() => "")
+      : undefined;
+    const declared = /^module[ \t]+"?([^\s"]+)/mu.exec(goMod ?? "")?.[1] ?? "";
+    // Without a `go.mod`, the module is vendored, or the checkout is older than Go's modules.
+    const isModule =
+      goMod === undefined
+        ? `/${folder}`.endsWith(`/${wanted.module}/`) || (folder === "" && path.includes("/"))
+        : withoutMajorVersion(declared) === withoutMajorVersion(wanted.module);
+    if (isModule) found.push(path);
+  }
+  return found;
+}
+
+/**
+ * Finds a file among the paths of a checkout, by its name and folders alone.
  *
  * @param paths - relative to the checkout, with forward slashes.
  * @returns the source files that share the longest end with it. If there are several, we cannot
  *   tell which one ran.
  */
-export function matchPaths(file: Omit<ProfiledFile, "functionName">, paths: readonly string[]): string[] {
+function matchPaths(file: Omit<ProfiledFile, "functionName">, paths: readonly string[]): string[] {
   const wanted = segmentsOf(file.localPath);
   const name = wanted.at(-1) ?? "";
   if (!isSourceFile(name)) return [];
@@ -100,6 +161,10 @@ function dependencyDepth(path: string): number {
   // The user's own package may be installed too. Its name is then part of both paths.
   const depth = segments.length - index;
   return /(?:modules|packages)$/u.test(segments[index]!) ? Math.max(2, depth - 1) : depth;
+}
+
+function withoutMajorVersion(module: string): string {
+  return module.replace(/\/v\d{1,4}$/u, "");
 }
 
 function fromFileUrl(path: string): string {

@@ -1,6 +1,11 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
-import { candidatePaths, type ProfiledFile } from "@hearth/reports/text/source-paths";
+import {
+  candidatePaths,
+  foldersOfModule,
+  goModuleFile,
+  type ProfiledFile,
+} from "@hearth/reports/text/source-paths";
 
 const MAX_PATH_LENGTH = 1024;
 const REPOSITORY =
@@ -10,8 +15,6 @@ const REPOSITORY =
  */
 const GO_ROOT =
   /^(?:\$GOROOT|\/usr\/(?:local|lib)\/go|.*\/(?:go[-/]?|toolchain@v0\.0\.1-go)(1\.\d+(?:\.\d+)?)(?!\d)[^/]*(?:\/(?:x64|arm64|libexec))?)\/src\/(.+)$/s;
-const GO_MODULE_CACHE = "/pkg/mod/";
-const GO_MODULE = /^([^@]+)@(v\d[^/]*)\/(.+)$/s;
 /** Prefixes of Go module paths, and what replaces each one to give GitHub's `owner/name`. */
 const GO_HOSTS = Object.entries({
   "github.com/": "",
@@ -62,7 +65,7 @@ export function candidateLocations(revision: Revision, file: ProfiledFile): Sour
     throw new InvalidArgumentError(`localPath is too long: length=${path.length} limit=${MAX_PATH_LENGTH}`);
   const own = candidatePaths(file).map((candidate) => ({ ...revision, path: candidate }));
   if (!/\.(?:go|s)$/.test(path)) return own;
-  return goStandardLibrary(path) ?? goModule(path) ?? own;
+  return goStandardLibrary(path) ?? goModule(path, revision.repository) ?? own;
 }
 
 function goStandardLibrary(path: string): SourceLocation[] | undefined {
@@ -72,15 +75,14 @@ function goStandardLibrary(path: string): SourceLocation[] | undefined {
   return refs.map((ref) => ({ repository: "golang/go", ref, path: `src/${file}` }));
 }
 
-function goModule(path: string): SourceLocation[] | undefined {
-  const cache = path.lastIndexOf(GO_MODULE_CACHE, path.lastIndexOf("@v"));
-  const inCache = cache < 0 ? path : path.slice(cache + GO_MODULE_CACHE.length);
-  const [, module, version = "", file = ""] = GO_MODULE.exec(inCache) ?? [];
+function goModule(path: string, ownRepository: string): SourceLocation[] | undefined {
+  const { module, version = "", path: file = "" } = goModuleFile(path) ?? {};
   if (module === undefined) return undefined;
   const host = GO_HOSTS.find(([prefix]) => module.startsWith(prefix));
-  if (host === undefined) return [];
-  // Go's module cache writes a capital letter such as `X` as `!x`.
-  const hosted = module.replace(...host).replaceAll(/!(.)/g, (_, letter: string) => letter.toUpperCase());
+  // A module of another host can only be found if it is the service's own, installed as a package.
+  const ownFolders = foldersOfModule(module, ownRepository);
+  const hosted = host ? module.replace(...host) : ownFolders && [ownRepository, ...ownFolders].join("/");
+  if (hosted === undefined) return [];
   const [owner, name, ...folders] = hosted.split("/");
   // A major version such as `/v2` may or may not be a folder, and is never part of the tag.
   const base = /^v\d+$/.test(folders.at(-1) ?? "") ? folders.slice(0, -1) : folders;

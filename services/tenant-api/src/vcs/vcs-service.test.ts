@@ -38,6 +38,7 @@ describe("the source code service", () => {
     ],
     [{ localPath: "/opt/go/1.22.3/x64/src/sort/sort.go" }, "golang/go/go1.22.3/src/sort/sort.go"],
     [{ localPath: "/go/pkg/mod/github.com/!a/b/c/v2@v2.1.0/d.go" }, "A/b/c/v2.1.0/c/d.go"],
+    [{ localPath: "/go/pkg/mod/acme.io/shop@v1.4.0/cart/a.go" }, "acme/shop/v1.4.0/cart/a.go"],
     [
       { localPath: "golang.org/x/net@v0.0.0-20240101000000-0123456789ab/a.go" },
       "golang/net/0123456789ab/a.go",

@@ -1,6 +1,7 @@
 import { blindSpotOf } from "@hearth/findings/blind-spot";
 import type { BinariesService } from "@hearth/proto/hearth/v1";
 import { recentRejections } from "@hearth/reports/text/arrivals";
+import { CPU_WAITING_NOTE } from "@hearth/reports/text/cpu-waiting";
 import { EBPF_FILTER, OMITTED_EBPF } from "@hearth/reports/text/ebpf";
 import { plural } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
@@ -95,6 +96,15 @@ export function SourceNote(): VNode {
           Show the eBPF profiles
         </a>
       </p>
+    </section>
+  );
+}
+
+export function CpuWaitingNote(): VNode {
+  return (
+    <section>
+      <h2 class="label-head">About these cores</h2>
+      <p class="label-note">{CPU_WAITING_NOTE}</p>
     </section>
   );
 }

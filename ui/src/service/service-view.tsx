@@ -1,4 +1,5 @@
 import type { Params } from "@hearth/reports/text/address";
+import { cpuCanIncludeWaiting } from "@hearth/reports/text/cpu-waiting";
 import { sidesOfEvent } from "@hearth/reports/text/events";
 import { formatFilters, splitSelector } from "@hearth/reports/text/filters";
 import { shortServiceName } from "@hearth/reports/text/names";
@@ -37,6 +38,7 @@ const InvalidFilters = onDemand(async () => (await import("./empty-states.tsx"))
 const NoProfiles = onDemand(async () => (await import("./empty-states.tsx")).NoProfiles);
 const MissingSymbols = onDemand(async () => (await import("./notes.tsx")).MissingSymbols);
 const RejectedProfiles = onDemand(async () => (await import("./notes.tsx")).RejectedProfiles);
+const CpuWaitingNote = onDemand(async () => (await import("./notes.tsx")).CpuWaitingNote);
 const SourceNote = onDemand(async () => (await import("./notes.tsx")).SourceNote);
 const ReleaseList = onDemand(async () => (await import("./release-list.tsx")).ReleaseList);
 
@@ -166,6 +168,9 @@ function Content({ service }: ServiceProps): VNode {
       </div>
       <section class={get("panes") === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
         {rangeTotals.data?.omitsEbpf && profileType(selection.typeId).isCpu && <SourceNote />}
+        {profileType(selection.typeId).isCpu && cpuCanIncludeWaiting(rangeTotals.data?.labels ?? []) && (
+          <CpuWaitingNote />
+        )}
         {service.changes.data && <ReleaseList service={service} />}
         <LabelList service={service} />
         {service.changes.data?.versionLabel === "" && (

@@ -8,10 +8,12 @@ import { describePeriod } from "../period.ts";
 import { text, value, type Text } from "../report.ts";
 import { inclusiveRangeFields, rangeFields, type Server } from "../server.ts";
 import type { Params } from "../text/address.ts";
+import { CPU_WAITING_NOTE, cpuCanIncludeWaiting } from "../text/cpu-waiting.ts";
 import { EBPF_FILTER, OMITTED_EBPF } from "../text/ebpf.ts";
 import { equals, formatFilters, splitSelector, withoutBraces } from "../text/filters.ts";
 import type { Format } from "../text/numbers.ts";
 import {
+  CPU_TYPE_ID,
   isEquivalentType,
   disjointTypeIds,
   typeOfLevels,
@@ -44,12 +46,18 @@ export class ServerSource implements Source {
   readonly format: Format;
   readonly benchmarkOutputs = [];
   readonly #omitsEbpf: boolean;
+  readonly #canIncludeWaiting: boolean;
 
   /** @throws {NoDataError} that suggests similar service names, if there are no such profiles. */
   static async open(server: Server, selection: Selection): Promise<ServerSource> {
     const { name, type, range } = selection;
     const request = { labelSelector: selectorFor(name), ...rangeFields(range) };
-    const totals = await server.analysis("getLabelTotals", request);
+    // This returns all types. The labels of CPU time tell which profiler has measured it.
+    const totals = await server.analysis("getLabelTotals", {
+      ...request,
+      profileTypeId: CPU_TYPE_ID,
+      maxValues: 1,
+    });
     const usages = totals.profileTypes.filter(({ total }) => total > 0);
     const ids = disjointTypeIds(usages.map(({ profileTypeId }) => profileTypeId));
     if (ids.length === 0) throw await noProfiles(server, selection);
@@ -71,7 +79,7 @@ export class ServerSource implements Source {
     server: Server,
     { name, range }: Selection,
     usage: ProfileTypeUsage,
-    { omitsEbpf = false, levelsAreTotals = false }: LabelTotalsReport,
+    { labels, omitsEbpf = false, levelsAreTotals = false }: LabelTotalsReport,
   ) {
     this.server = server;
     this.name = name;
@@ -80,6 +88,7 @@ export class ServerSource implements Source {
     this.levelsAreTotals = levelsAreTotals;
     this.type = typeOfLevels(reportedType(usage.profileTypeId), this);
     this.#omitsEbpf = omitsEbpf && this.type.isCpu;
+    this.#canIncludeWaiting = usage.profileTypeId === CPU_TYPE_ID && cpuCanIncludeWaiting(labels);
     this.usage = usage;
     this.format = (amount) => this.type.formatLevel((amount / usage.total) * usage.level);
   }
@@ -87,7 +96,10 @@ export class ServerSource implements Source {
   get caption(): Text {
     const { type, usage } = this;
     const level = type.formatLevel(usage.level) + (type.isGauge ? " per instance" : "");
-    return this.describe(`: ${level}`);
+    const caption = this.describe(`: ${level}`);
+    return this.#canIncludeWaiting
+      ? text`${caption}${this.#omitsEbpf ? "" : "."} ${CPU_WAITING_NOTE}`
+      : caption;
   }
 
   /** Names the selection and its time, with an optional amount in between. */

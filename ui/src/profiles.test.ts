@@ -64,7 +64,12 @@ describe("the flame graph", () => {
   });
 
   it.each([
-    { name: "wrappers of any owner", stacks: { "a;main.b;c;main.d;main.e": 9 }, bars: "a+3 main.e" },
+    { name: "own wrappers", stacks: { "main.a;main.b;main.c;main.d": 9 }, bars: "main.a+2 main.d" },
+    {
+      name: "no call that enters another package",
+      stacks: { "a.io/web.A;a.io/web/x.B;a.io/web.C;b.io/db.D;b.io/db.E;b.io/db.F;sort.G;sort.H": 9 },
+      bars: "a.io/web.A+2 b.io/db.D+2 sort.G sort.H",
+    },
     { name: "past small branches", stacks: { "a;b;c;d": 95, "a;b;a": 5 }, bars: "a+2 d a" },
     { name: "no frame that divides", stacks: { "a;b;c;d": 6, "a;b;e": 4 }, bars: "a b c d e" },
     { name: "no frame that works", stacks: { "a;b;c;d": 6, "a;b": 4 }, bars: "a b c d" },
@@ -72,7 +77,9 @@ describe("the flame graph", () => {
   ])("folds $name", ({ stacks, bars }) => {
     const builder = new CallTreeBuilder();
     for (const [stack, value] of Object.entries(stacks)) builder.addStack(stack.split(";"), value);
-    const tree = withChains(framesOf(builder.build(), { prefixes: ["main."] }));
+    const tree = withChains(
+      framesOf(builder.build(), { prefixes: ["main."], application: { own: [], frameworks: [] } }),
+    );
     const { first, last, barCount } = layOut(tree, { widthPx: 1000, focus: ROOT, canFold: () => true });
     const labels = Array.from(
       first,

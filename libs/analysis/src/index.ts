@@ -45,6 +45,7 @@ export {
   type CallPairTotal,
   type FunctionTotal,
   type FunctionTotals,
+  libraryOf,
   type LibraryTotal,
   ownValues,
   type PairRules,
@@ -67,6 +68,7 @@ export { OwnFunctionMatcher } from "./functions/own-function-matcher.ts";
 export { decodeTotals, encodeTotals, ServiceSums, type ServiceTotals } from "./functions/service-sums.ts";
 export { indexServices } from "./functions/split-tree.ts";
 export { reportTopFunctions, type TopFunctionsOptions } from "./functions/top-functions.ts";
+export type { Application } from "./names/application.ts";
 export { codePrefixesOf } from "./names/code-prefixes.ts";
 export { functionIdentity, isUnnamed, sourceFileOf } from "./names/function-identity.ts";
 export { parseFunctionName, type FunctionName } from "./names/function-name.ts";
@@ -82,7 +84,7 @@ export {
 } from "./names/identify-functions.ts";
 export { idleFrames, isIdleFrame } from "./names/idle-frames.ts";
 export type { Origin } from "./names/known-code.ts";
-export type { OwnCode } from "./names/own-code.ts";
+export { applicationOf, type OwnCode, type OwnCodeHints } from "./names/own-code.ts";
 export { stepFor } from "./usage/range-level.ts";
 export { coverageOf, levelsOf, NO_PROFILES } from "./usage/coverage.ts";
 export { isGauge } from "@hearth/labels/known-types";

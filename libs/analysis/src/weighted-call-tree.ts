@@ -19,8 +19,6 @@ export interface CallNodes {
 export interface WeightedCallTree extends CallNodes {
   /** The self value of each node. Sums of whole numbers are exact up to 2^53. */
   readonly self: ArrayLike<number>;
-  /** In a comparison, the part of `self` that belongs to the older side. */
-  readonly baseline?: ArrayLike<number> | undefined;
 }
 
 /** Returns each node's self value plus the values of its descendants. */

@@ -47,7 +47,10 @@ const PARSERS: Record<string, (name: string, file: string) => string | undefined
       name: Int32Array.of(0, 1),
       self: Float64Array.of(0, 1),
     };
-    return grown(findOrigins(tree, ["/app/"]).ownCode.inferredPrefixes, name.length + file.length);
+    return grown(
+      findOrigins(tree, { prefixes: ["/app/"] }).ownCode.inferredPrefixes,
+      name.length + file.length,
+    );
   },
   shortFunctionName: (name) => grown([shortFunctionName(name)], name.length),
   normalizeClassName: (name) => grown([normalizeClassName(name)], name.length),

@@ -25,6 +25,11 @@ export interface FrameTree extends Values, Pick<Graph, "names" | "owners"> {
    * of their weight.
    */
   readonly isFoldable?: readonly boolean[];
+  /**
+   * Flags the foldable frames that are in another package than their caller. A bar shows only the
+   * ends of its chain, so such a call must not be inside one.
+   */
+  readonly entersPackage?: readonly boolean[];
 }
 
 /** @param top - the node that becomes the root. All later nodes must be its descendants. */

@@ -137,6 +137,7 @@ function chainEnd(tree: FrameTree, start: number, { focus, canFold }: LayoutOpti
   const minWeight = weightOf(tree, start) * MIN_CHAIN_SHARE;
   let next = start;
   while (tree.isFoldable?.[next] && next !== focus && weightOf(tree, next) >= minWeight && canFold(next)) {
+    if (next !== start && tree.entersPackage?.[next]) break;
     // A chain may have branches, but above the focus it must lead to the focus.
     if (start < focus && tree.end[next]! <= focus) break;
     next++;

@@ -2,7 +2,7 @@
  * Most frames of a real flame graph have nearly the same width as one callee. The layout draws a
  * chain of such frames as one bar, so that the frames that branch or have self time stand out.
  */
-import { idleFrames } from "@hearth/analysis";
+import { idleFrames, libraryOf, parseFunctionName } from "@hearth/analysis";
 import { describeIdle } from "@hearth/reports/text/idle";
 
 import {
@@ -46,7 +46,13 @@ export function withChains(tree: FrameTree): FrameTree {
     self: order.map((frame) => (tree.baseline ?? tree).self[frame]!),
     selfB: tree.baseline ? order.map((frame) => tree.self[frame]!) : [],
   });
-  return { ...reordered, isFoldable: order.map((frame) => nextOf[frame] !== ROOT) };
+  const isFoldable = order.map((frame) => nextOf[frame] !== ROOT);
+  const packages: string[] = [];
+  const packageAt = (frame: number): string => (packages[tree.name[frame]!] ??= packageOf(tree, frame));
+  const entersPackage = order.map(
+    (frame, i) => isFoldable[i]! && packageAt(frame) !== packageAt(parent[frame]!),
+  );
+  return { ...reordered, isFoldable, entersPackage };
 }
 
 /**
@@ -80,6 +86,13 @@ export function withoutIdle(
       values.self.map((value, frame) => (idleFrameOf[frame] === 0 ? value : 0)),
     );
   return { tree: { ...tree, ...busy(tree), baseline: baseline && busy(baseline) }, note };
+}
+
+/** All own code is one package, and so are the standard library and the runtime together. */
+function packageOf(tree: FrameTree, frame: number): string {
+  const owner = tree.owners[tree.name[frame]!]!;
+  if (owner === "library") return libraryOf(parseFunctionName(nameOf(tree, frame)), owner) || owner;
+  return owner === "own" ? owner : "";
 }
 
 /** Returns the callee that continues each frame's chain, or the root if the frame needs a bar. */

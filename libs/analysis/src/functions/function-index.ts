@@ -4,7 +4,7 @@ import { PairInterner } from "@hearth/symbols";
 import { parseFunctionName } from "../names/function-name.ts";
 import { idleFrames } from "../names/idle-frames.ts";
 import type { Origin } from "../names/known-code.ts";
-import { findOrigins, type CodeOrigins } from "../names/own-code.ts";
+import { findOrigins, type CodeOrigins, type OwnCodeHints } from "../names/own-code.ts";
 import {
   type WeightedCallTree,
   childLinks,
@@ -12,9 +12,9 @@ import {
   nodeTotals,
   outermostCalls,
 } from "../weighted-call-tree.ts";
-import { FunctionRoles, ownCallers } from "./function-roles.ts";
+import { FunctionRoles, ownCallers } from "../names/function-roles.ts";
 
-export interface AnalysisOptions {
+export interface AnalysisOptions extends OwnCodeHints {
   /** The node limit of each graph. By default, or with 0, all nodes are kept. */
   readonly maxNodes?: number | undefined;
   /** The row limit of each list. By default, or with 0, all rows are kept. */
@@ -26,8 +26,6 @@ export interface AnalysisOptions {
   /** The function whose callers and callees are wanted. */
   readonly functionName?: string | undefined;
   readonly omitGraph?: boolean | undefined;
-  /** The name or path prefixes with which the tenant has marked functions as its own code. */
-  readonly prefixes?: readonly string[] | undefined;
 }
 
 /** The last function of the application's own code on a stack, and the function that it called. */
@@ -100,7 +98,7 @@ export function indexFunctions(
   options: AnalysisOptions,
   parse = parseFunctionName,
 ): FunctionIndex {
-  const found = findOrigins(tree, options.prefixes ?? [], parse);
+  const found = findOrigins(tree, options, parse);
   return { ...found, ...indexNodes(tree, found, options.search) };
 }
 

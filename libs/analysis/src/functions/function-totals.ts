@@ -1,6 +1,7 @@
 import { PairInterner } from "@hearth/symbols";
 
 import { type FunctionName, parseFunctionName } from "../names/function-name.ts";
+import { repositoryOf } from "../names/go-modules.ts";
 import type { Origin } from "../names/known-code.ts";
 import { type OwnCodeGuess, originsByGuess } from "../names/own-code.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
@@ -181,9 +182,6 @@ const UNNAMED: Readonly<Record<Origin, string>> = {
   runtime: "(runtime)",
 };
 
-const GO_MODULE =
-  /^(?:(?:github\.com|gitlab\.com|bitbucket\.org|codeberg\.org|golang\.org)\/)?[^/]+(?:\/[^/]+)?/u;
-
 /** Sums a profile by library. The rows add up to its total. Idle frames have rows of their own. */
 function sumLibraries(index: NodeIndex, selfByNode: ArrayLike<number>): LibraryTotal[] {
   const { origins, parsedNames, idleFrameOf } = index;
@@ -218,12 +216,13 @@ function takesOver(callee: Origin, caller: Origin): boolean {
   return callee === "standard" ? caller === "own" || caller === "runtime" : callee !== "runtime";
 }
 
-function libraryOf({ syntax, package: name, file }: FunctionName, origin: Origin): string {
+/** Names the library or standard package of a function. Own code and the runtime have none. */
+export function libraryOf({ syntax, package: name, file }: FunctionName, origin: Origin): string {
   if (origin === "own" || origin === "runtime") return "";
   // A Java package starts with its organization, and usually goes on with the library.
   if (syntax === "java") return name.split(".", 3).join(".");
   if (syntax === "dotnet") return name.split(".", 2).join(".");
-  if (syntax === "go") return GO_MODULE.exec(name)?.[0] ?? name;
+  if (syntax === "go") return repositoryOf(name);
   if (syntax !== "script") return file || name;
   const standardModule = /^lib\/(?:python3|ruby)\/([^/.]+)/u.exec(file)?.[1];
   return standardModule ?? /^(?:@[^/]+\/|node:internal\/)?[^/]*/u.exec(name)![0];

@@ -1,8 +1,8 @@
 import { SOURCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
-import { isTrampoline } from "@hearth/symbols";
 
 import type { Aggregate, LineTree } from "../aggregates/aggregated-profile.ts";
 import { compareText } from "../compare-text.ts";
+import { isSkippedFrame } from "../names/skipped-frames.ts";
 import { functionIdentity, sourceFileOf } from "../names/function-identity.ts";
 import { sourceLineOf } from "../names/script-frame.ts";
 import type { LabeledUsage } from "../usage/usage.ts";
@@ -155,7 +155,7 @@ interface LineIndex {
 function indexLines(tree: LineTree, functionName: string): LineIndex {
   const { names, files, parent, name } = tree;
   const identities = names.map((text, i) => functionIdentity(text, files[i]!));
-  const isSkipped = identities.map(isTrampoline);
+  const isSkipped = identities.map(isSkippedFrame);
   const sources = names.map((text, i) =>
     text === functionName || identities[i] === functionName ? sourceFileOf(text, files[i]!) : undefined,
   );

@@ -4,7 +4,7 @@ import { type IdentifiedFrame, IdentityTable } from "../names/identify-functions
 import { originsByGuess } from "../names/own-code.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
 import { NO_NAME, numberPairs } from "./function-index.ts";
-import { FunctionRoles } from "./function-roles.ts";
+import { FunctionRoles } from "../names/function-roles.ts";
 import type { PairRules } from "./function-totals.ts";
 
 /**

@@ -43,7 +43,7 @@ export class ServiceSums {
     const known = this.#services.get(service);
     const given = this.#rules.get(service);
     const cache = known?.origins ?? (given && new OriginCache(given));
-    const found = cache?.of(tree, this.#parse) ?? findOrigins(tree, this.#query.prefixes, this.#parse);
+    const found = cache?.of(tree, this.#parse) ?? findOrigins(tree, this.#query, this.#parse);
     const index = indexNodes(tree, found, this.#query.search);
     const totals = totalsOf(index, sumFunctions(index, tree.self));
     const sum = withPart(known?.sum, this.#query.forRanking ? withoutCallees(totals) : totals);

@@ -32,7 +32,7 @@ export function codePrefixesOf({ syntax, package: pkg, file }: FunctionName): st
     return distinct([`${pkg}.`, host.exec(pkg)?.[0] ?? ""]);
   }
   if (syntax === "java") {
-    const domain = /^(?:(?:com|org|net|dev|edu|\w\w)\.(?:github\.|co\.|com\.)?)?\w*/u;
+    const domain = /^(?:(?:com|org|net|dev|edu|\w\w)\.(?:github\.|co\.|com\.|apache\.|eclipse\.)?)?\w*/u;
     const shading = SHADING.exec(pkg)?.[0] ?? "";
     return distinct([`${pkg}.`, `${shading}${domain.exec(pkg.slice(shading.length))?.[0]}.`]);
   }

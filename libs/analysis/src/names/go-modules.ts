@@ -22,6 +22,14 @@ export function gopathProjectOf(file: string): string {
   return PROJECT.exec(file.slice(0, 600))?.[1] ?? "";
 }
 
+const MODULE =
+  /^(?:(?:github\.com|gitlab\.com|bitbucket\.org|codeberg\.org|golang\.org)\/)?[^/]+(?:\/[^/]+)?/u;
+
+/** Returns the repository of an import path, which is the same for all versions of its modules. */
+export function repositoryOf(path: string): string {
+  return MODULE.exec(path)?.[0] ?? path;
+}
+
 /** Drops all that may be a major version from the path of a package or a folder. */
 export function withoutMajorVersions(path: string): string {
   return path.replaceAll(MAJOR_VERSION, "");

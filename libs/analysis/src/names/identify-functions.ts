@@ -1,9 +1,10 @@
 import { heap, type Memory } from "@hearth/columns";
-import { isTrampoline, PrefixTree } from "@hearth/symbols";
+import { PrefixTree } from "@hearth/symbols";
 
 import { type CallNodes, nodeTotals, type WeightedCallTree } from "../weighted-call-tree.ts";
 import { functionIdentity, isNamedClosure, isUnnamed } from "./function-identity.ts";
 import { upgradedGoNames } from "./go-modules.ts";
+import { isSkippedFrame } from "./skipped-frames.ts";
 import { likelierFile } from "./source-path.ts";
 
 /** A call tree whose names are identities: normalized names that stay the same across releases. */
@@ -26,9 +27,9 @@ type StoredTree = Pick<CallNodes, "names" | "files" | "parent" | "name">;
 
 /**
  * Merges the nodes that differ only in their line, or in the spelling of their function's name.
- * Skips generated frames that only pass a call on, and closures that are called directly by the
- * function that defines them, since a compiler may inline those. Adjacent unnamed frames of a
- * binary become one.
+ * Skips the frames of {@link isSkippedFrame}, and closures that are called directly by the function
+ * that defines them, since a compiler may inline those. Adjacent unnamed frames of a binary become
+ * one.
  *
  * @param selves - the self values of two profiles on this tree. With them, the functions of a Go
  *   module whose major version changed get the names that they have in the newer one.
@@ -69,7 +70,7 @@ export interface IdentifiedFrame {
 export function identifyFrame(name: string, file: string): IdentifiedFrame {
   const identity = functionIdentity(name, file);
   const joinsCaller = isNamedClosure(name) || isUnnamed(identity);
-  return { name, file, identity, isSkipped: isTrampoline(identity), joinsCaller };
+  return { name, file, identity, isSkipped: isSkippedFrame(identity), joinsCaller };
 }
 
 /**

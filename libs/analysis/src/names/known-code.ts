@@ -1,6 +1,6 @@
 /*
  * Recognizes standard libraries and runtimes by name, and dependencies by their files. The lists
- * of popular libraries are only hints, for profiles that have no useful files.
+ * of hosts and popular libraries are only hints, for when the files don't reveal the application.
  */
 import { RUNTIME_LIBRARY } from "@hearth/symbols";
 
@@ -25,40 +25,62 @@ const GO_STANDARD = startsWithAny(`archive bufio bytes cmp compress container co
   database debug embed encoding errors expvar flag fmt go hash html image index internal io iter log
   maps math mime net os path plugin reflect regexp runtime slices sort strconv strings sync syscall
   testing text time unicode unique unsafe vendor weak`);
+const GO_HOST = startsWithAny(`golang.org/x/(?:net sync) google.golang.org/grpc connectrpc.com
+  github.com/(?:gin-gonic go-chi gorilla labstack gofiber valyala/fasthttp julienschmidt spf13/cobra
+  urfave alecthomas/(?:kong kingpin) grpc-ecosystem felixge go-kit oklog/run emicklei/go-restful
+  panjf2000 sourcegraph/conc grafana/pyroscope-go)`);
 const GO_LIBRARY = startsWithAny(`(?:google.)?golang.org gopkg.in go.uber.org go.opentelemetry.io
   go.opencensus.io go.mongodb.org go.etcd.io go.temporal.io cloud.google.com (?:sigs.)?k8s.io gorm.io
-  connectrpc.com github.com/(?:gin-gonic go-chi gorilla labstack gofiber valyala julienschmidt spf13
-  urfave alecthomas grpc-ecosystem felixge go-kit oklog jackc lib go-sql-driver redis go-redis aws
-  twmb segmentio IBM/sarama klauspost sirupsen rs golang golang-jwt gogo google json-iterator
-  shopspring opentracing(?:-contrib)? prometheus/client_golang grafana/(?:pyroscope-go dskit))`);
+  github.com/(?:valyala spf13 alecthomas oklog jackc lib go-sql-driver redis go-redis aws twmb
+  segmentio IBM/sarama klauspost sirupsen rs golang golang-jwt gogo google json-iterator shopspring
+  opentracing(?:-contrib)? prometheus/(?:client_golang common) grafana/dskit)`);
 
 const JAVA_STANDARD = startsWithAny("java javax jdk sun com.sun kotlin scala clojure groovy");
-const JAVA_LIBRARY = startsWithAny(`jakarta kotlinx akka reactor okhttp3 okio feign datadog redis
-  ch.qos one.profiler ml.dmlc net.bytebuddy software.amazon org.(?:apache springframework eclipse
-  hibernate postgresql slf4j jboss glassfish junit gradle jetbrains xnio aspectj datadog) io.(?:netty
-  grpc vertx quarkus micronaut micrometer undertow ktor lettuce reactivex opentelemetry pyroscope
-  prometheus) com.(?:google fasterxml zaxxer mysql mongodb amazonaws datadog github.benmanes)`);
+const JAVA_HOST = startsWithAny(`jakarta kotlinx akka reactor picocli one.profiler
+  org.(?:springframework glassfish jboss xnio eclipse.jetty apache.(?:catalina coyote tomcat felix
+  pekko)) io.(?:netty grpc vertx quarkus micronaut undertow ktor javalin dropwizard pyroscope)`);
+const JAVA_LIBRARY = startsWithAny(`okhttp3 okio feign datadog redis ch.qos ml.dmlc net.bytebuddy
+  software.amazon org.(?:apache eclipse hibernate postgresql slf4j junit gradle jetbrains aspectj
+  datadog) io.(?:micrometer lettuce reactivex opentelemetry prometheus) com.(?:google fasterxml zaxxer
+  mysql mongodb amazonaws datadog github.benmanes)`);
 
 const DOTNET_STANDARD = startsWithAny("System Internal Interop mscorlib Microsoft.Win32");
-const DOTNET_LIBRARY = startsWithAny(`Microsoft Newtonsoft Npgsql Serilog NLog Grpc Google Dapper
-  StackExchange Polly MediatR AutoMapper MongoDB Azure Amazon OpenTelemetry Pyroscope Datadog`);
+const DOTNET_HOST = startsWithAny("Microsoft.AspNetCore Grpc Pyroscope Datadog");
+const DOTNET_LIBRARY = startsWithAny(`Microsoft Newtonsoft Npgsql Serilog NLog Google Dapper
+  StackExchange Polly MediatR AutoMapper MongoDB Azure Amazon OpenTelemetry`);
 
 // "Scoped" names are those with `::`, as in C++ and Rust.
 const SCOPED_STANDARD = startsWithAny("std core alloc hashbrown __gnu_cxx __cxxabiv1");
 const SCOPED_RUNTIME = startsWithAny("v8 V8 node cppgc heap os WKS SVR");
-const SCOPED_LIBRARY = startsWithAny(String.raw`(?:tokio futures hyper axum actix tower serde rayon
-  crossbeam tracing regex grpc pydantic)(?:_\w+)? tonic h2 mio warp rocket rustls reqwest sqlx
-  pyroscope pprof boost absl folly google Eigen at c10 torch faiss xgboost rocksdb`);
+const SCOPED_HOST = startsWithAny(String.raw`(?:tokio futures hyper axum actix tower rayon)(?:_\w+)?
+  tonic h2 mio warp rocket pyroscope pprof`);
+const SCOPED_LIBRARY = startsWithAny(String.raw`(?:serde crossbeam tracing regex grpc
+  pydantic)(?:_\w+)? rustls reqwest sqlx boost absl folly google Eigen at c10 torch faiss xgboost
+  rocksdb`);
 
 const PYTHON_STANDARD = startsWithAny(String.raw`(?:asyncio collections concurrent ctypes email
   encodings html http importlib json logging multiprocessing re sqlite3 unittest urllib xml)(?=/)
   (?:abc base64 codecs contextlib copy csv dataclasses datetime decimal enum functools gzip hashlib
   hmac inspect os pathlib pickle queue random re runpy selectors shutil socket socketserver ssl
   subprocess threading traceback typing uuid weakref)\.py`);
-const PYTHON_LIBRARY = startsWithAny(`aiohttp anyio boto3 botocore celery click django faiss fastapi
-  flask gevent grpc gunicorn httpcore httpx jinja2 kombu numpy opentelemetry pandas psycopg2?
-  pydantic pyroscope redis requests rest_framework scipy sklearn sqlalchemy starlette tensorflow
-  torch tornado transformers urllib3 uvicorn werkzeug`);
+const PYTHON_HOST = startsWithAny(`aiohttp anyio asgiref billiard bottle celery cheroot cherrypy click
+  daphne django eventlet falcon fastapi flask gevent granian grpc gunicorn hypercorn pluggy pyramid
+  pyroscope rest_framework sanic starlette tornado twisted typer uvicorn waitress werkzeug`);
+const PYTHON_LIBRARY = startsWithAny(`boto3 botocore faiss h11 httpcore httpx jinja2 kombu numpy
+  opentelemetry pandas psycopg2? pydantic redis requests scipy sklearn sqlalchemy tensorflow torch
+  transformers urllib3`);
+/** Express and its successors consist of many small packages, which all count as the framework. */
+const NODE_HOST =
+  startsWithAny(`@(?:apollo fastify hapi koa nestjs grpc pyroscope datadog opentelemetry) express
+  router connect koa(?:-compose -router)? fastify find-my-way hono restify next polka union pm2 commander
+  yargs body-parser raw-body finalhandler on-finished on-headers ee-first send serve-static
+  compression cors helmet morgan cookie-parser ws socket.io engine.io pprof-format`);
+const NODE_LIBRARY = startsWithAny(String.raw`@(?:aws-sdk smithy prisma redis babel) lodash async bluebird
+  rxjs ajv qs iconv-lite debug pino winston axios undici pg(?:-\w+)? mysql2? ioredis mongodb mongoose
+  bson kafkajs sequelize knex graphql react(?:-dom)? typescript prom-client readable-stream
+  graceful-fs`);
+const RUBY_HOST = startsWithAny(String.raw`puma unicorn rack(?:-\w+)? railties action\w+ active\w+
+  sinatra sidekiq bundler thor concurrent-ruby pyroscope`);
 /** The Python SDK's function names have no file, so only very common ones can be recognized. */
 const PYTHON_STANDARD_FUNCTION = startsWithAny(String.raw`(?:Thread Event Condition Queue Handle
   Logger BaseEventLoop JSON(?:En De)coder _WorkItem _GeneratorContextManager _LoaderBasics
@@ -95,14 +117,28 @@ export function knownOrigin(name: FunctionName, file: string): Origin | undefine
   }
 }
 
-export function isPopularLibrary({ syntax, package: pkg, file }: FunctionName): boolean {
-  if (syntax === "script") return PYTHON_LIBRARY.test(file.replace(/^.*-packages\//u, ""));
-  if (syntax === "dotnet") return DOTNET_LIBRARY.test(pkg);
-  if (syntax === "scoped") return SCOPED_LIBRARY.test(pkg);
+/**
+ * Tells what a function's name says about its package. A "host" runs applications without being
+ * one, as a server, a web framework or a profiler does.
+ */
+export function reputationOf(name: FunctionName): "host" | "popular" | "unknown" {
+  const [text, hosts, libraries] = listsFor(name);
+  if (hosts.some((list) => list.test(text))) return "host";
+  return libraries.some((list) => list.test(text)) ? "popular" : "unknown";
+}
+
+function listsFor({ syntax, package: pkg, file }: FunctionName): [string, RegExp[], RegExp[]] {
+  if (syntax === "dotnet") return [pkg, [DOTNET_HOST], [DOTNET_LIBRARY]];
+  if (syntax === "scoped") return [pkg, [SCOPED_HOST], [SCOPED_LIBRARY]];
+  if (syntax === "script") {
+    if (file.endsWith(".py")) return [file.replace(/^.*-packages\//u, ""), [PYTHON_HOST], [PYTHON_LIBRARY]];
+    return file.endsWith(".rb")
+      ? [pkg.replace(/-\d.*/u, ""), [RUBY_HOST], []]
+      : [pkg, [NODE_HOST], [NODE_LIBRARY]];
+  }
   // Python names such as `numpy.dot` parse as Go or Java.
-  return (
-    (syntax === "go" ? GO_LIBRARY : JAVA_LIBRARY).test(pkg.replace(SHADING, "")) || PYTHON_LIBRARY.test(pkg)
-  );
+  const [host, library] = syntax === "go" ? [GO_HOST, GO_LIBRARY] : [JAVA_HOST, JAVA_LIBRARY];
+  return [pkg.replace(SHADING, ""), [host, PYTHON_HOST], [library, PYTHON_LIBRARY]];
 }
 
 function goOrigin(path: string, file: string): Origin | undefined {
@@ -115,7 +151,7 @@ function goOrigin(path: string, file: string): Origin | undefined {
   if (file.endsWith(".go")) return /@v\d|(?:^|\/)vendor\/[^/]*\.|^external\//u.test(file) ? "library" : "own";
   // Go can only download modules whose path starts with a host name.
   if (hasHost) return undefined;
-  return PYTHON_LIBRARY.test(path) ? "library" : "own";
+  return PYTHON_HOST.test(path) || PYTHON_LIBRARY.test(path) ? "library" : "own";
 }
 
 function scriptOrigin(path: string): Origin {

@@ -1,29 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import {
-  analyzeProfile,
-  codePrefixesOf,
-  identifyWeightedTree,
-  parseFunctionName,
-  type ProfileAnalysis,
-  type WeightedCallTree,
-} from "../index.ts";
-import { CallTreeBuilder } from "../../test/call-tree-builder.ts";
-
-type Stacks = Readonly<Record<string, number>>;
-
-/** A frame is a name, or `name@@file`. */
-function treeOf(stacks: Stacks): WeightedCallTree {
-  const builder = new CallTreeBuilder();
-  for (const [stack, value] of Object.entries(stacks)) builder.addStack(stack.split(";"), value);
-  const tree = builder.build();
-  const parts = tree.names.map((frame) => frame.split("@@"));
-  return identifyWeightedTree({
-    ...tree,
-    names: parts.map(([name]) => name!),
-    files: parts.map(([, file]) => file ?? ""),
-  });
-}
+import { analyzeProfile, codePrefixesOf, parseFunctionName, type ProfileAnalysis } from "../index.ts";
+import { type Stacks, treeOf } from "../../test/stack-trees.ts";
 
 function originsOf(stack: string, prefixes: readonly string[] = []): string | undefined {
   return analyzeProfile(treeOf({ [stack]: 1 }), { prefixes })
@@ -281,7 +259,7 @@ describe("the position in the stacks", () => {
     [
       "the application is itself a popular library",
       working("org/apache/kafka/Broker.run", 1, 4),
-      ["org.apache."],
+      ["org.apache.kafka."],
     ],
     [
       "Go's main does the work",
@@ -339,7 +317,8 @@ describe.each(["", "/build/shop-1.2/obj/src/"])("a Go program that was built in 
 
 describe("a middleware", () => {
   const callerOf = (stack: string): string =>
-    analyzeProfile(treeOf({ [stack]: 1 }), { prefixes: ["+com.acme.", "-org."] }).calls[0]!.caller;
+    analyzeProfile(treeOf({ [stack]: 1 }), { application: { own: ["com.acme."], frameworks: [] } }).calls[0]!
+      .caller;
   const DJANGO = "site-packages/django";
   const CHAIN = "node_modules/rare/a.js:proceed";
 

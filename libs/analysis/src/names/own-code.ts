@@ -1,23 +1,34 @@
 /*
  * Three rules decide which functions are the application's own, in this order: the name or path
  * prefixes that the tenant has configured, the paths of source files, and the position of the code
- * in the stacks. An organization is the widest prefix of a function, such as `github.com/acme/`.
+ * in the stacks. The third rule adds a package if the files reveal next to no own code, as in Java
+ * or in a program that was installed as a package.
  */
+import { heap } from "@hearth/columns";
 import { splitFile } from "@hearth/symbols";
 
 import { type CallNodes, type WeightedCallTree, nodeTotals } from "../weighted-call-tree.ts";
-import { findApplication, likeliestOrganization } from "./application.ts";
-import { codePrefixesOf, commonPrefixes, type PrefixEffect, prefixMatcher } from "./code-prefixes.ts";
+import { type Application, ENTRY_POINTS, findApplication, type Member } from "./application.ts";
+import { commonPrefixes, type PrefixEffect, prefixMatcher } from "./code-prefixes.ts";
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
-import { gopathProjectOf, withoutMajorVersions } from "./go-modules.ts";
-import { isPopularLibrary, knownOrigin, type Origin, sharedLibraryOrigin } from "./known-code.ts";
-import { fileRank, installedPackageOf, stablePath } from "./source-path.ts";
+import { FunctionRoles, ownCallers } from "./function-roles.ts";
+import { knownOrigin, type Origin, reputationOf, sharedLibraryOrigin } from "./known-code.ts";
+import { type GoPackage, goPackageOf, isGopath, organizationOf, packageOf } from "./packages.ts";
+import { fileRank } from "./source-path.ts";
 
 /** The JSON form of `hearth.v1.OwnCode`, which documents the fields. */
 export interface OwnCode {
   readonly prefixes: readonly string[];
   readonly inferredPrefixes: readonly string[];
   readonly rule: "prefixes" | "files" | "position";
+}
+
+/** Says what is known about own code before a profile is read. */
+export interface OwnCodeHints {
+  /** The name or path prefixes with which the tenant has marked functions as its own code. */
+  readonly prefixes?: readonly string[] | undefined;
+  /** The result of {@link applicationOf} for the service. By default, the profile itself decides. */
+  readonly application?: Application | undefined;
 }
 
 export interface CodeOrigins {
@@ -37,8 +48,7 @@ export interface OwnCodeGuess {
   readonly prefixes: readonly string[];
   readonly program: ProgramTraits;
   readonly rule: OwnCode["rule"];
-  /** Own organizations such as `com.acme.` (rule "position"), or framework folders ("files"). */
-  readonly organizations: readonly string[];
+  readonly application: Application;
 }
 
 interface ProgramTraits {
@@ -48,11 +58,9 @@ interface ProgramTraits {
   readonly isGo: boolean;
   /** Some Python profilers cut every path down to its module, so libraries look like own files. */
   readonly hasShortPaths: boolean;
-  /** After `go install`, the main module has a version in its path, like its dependencies. */
-  readonly mainModule: string;
-  /** If Go's paths don't mark dependencies, this is the application's project. */
-  readonly gopathProject: string;
-  readonly goPackages: readonly (readonly [string, Origin])[];
+  /** See {@link isGopath}. */
+  readonly isGopath: boolean;
+  readonly goPackages: readonly GoPackage[];
 }
 
 /**
@@ -72,6 +80,8 @@ interface Source {
 interface Described extends Pick<Source, "name" | "file" | "isUsed"> {
   /** The origin, if the function's name or file tells it. */
   readonly known: Origin | undefined;
+  /** The package with which the function competes to be the application, or an empty string. */
+  readonly package: string;
   /** A matching prefix of the tenant marks the function as own or foreign code. */
   readonly effect: PrefixEffect | undefined;
 }
@@ -86,17 +96,11 @@ const FULL_PYTHON_PATH = /^(?!\w[\w-]*\/|[\w-]+\.py$|<).*\.py$|-packages\//u;
  */
 export function findOrigins(
   tree: WeightedCallTree,
-  prefixes: readonly string[],
+  { prefixes = [], application }: OwnCodeHints,
   parse = parseFunctionName,
 ): CodeOrigins {
-  const totals = nodeTotals(tree.parent, tree.self);
-  const used = new Uint8Array(tree.names.length);
-  for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
-  const sourceAt = sourcesIn(tree, parse);
-  const sources = tree.names.map((_, i) => sourceAt(i, used[i] === 1));
-  const program = programTraitsOf(tree, totals, sources);
-  const functions = describe(sources, { prefixes, program });
-  const guess = { prefixes, program, ...chooseRule(tree, totals, functions, program) };
+  const { functions, program } = examine(tree, prefixes, parse);
+  const guess = { prefixes, program, ...chooseRule(tree, functions, program, application) };
   const guessed = functions.map(guesserOf(guess));
   return {
     origins: functions.map((each, i) => overriddenOrigin(each, guessed[i]!)),
@@ -118,6 +122,19 @@ export function findOrigins(
 }
 
 /**
+ * Finds the packages that behave like the application, for {@link OwnCodeHints}.
+ *
+ * @param hints.application - an earlier result, which wins a close contest.
+ */
+export function applicationOf(
+  tree: WeightedCallTree,
+  { prefixes = [], application }: OwnCodeHints,
+): Application {
+  const { functions, program } = examine(tree, prefixes, parseFunctionName);
+  return chooseApplication(tree, functions, program, application);
+}
+
+/**
  * Applies a guess that was made from another part of the same profile.
  *
  * @param wanted - the indexes of the names whose origins are returned.
@@ -131,7 +148,8 @@ export function originsByGuess(
   const sourceAt = sourcesIn(tree, parse);
   const sources = wanted.map((i) => sourceAt(i, true));
   const { program } = guess;
-  const goPackages = [...goPackageOrigins(goPackageSources(sources), program), ...program.goPackages];
+  const added = goPackageSources(sources).map((each) => goPackageOf(each, program.isGopath));
+  const goPackages = [...added, ...program.goPackages];
   const guessedOrigin = guesserOf(guess);
   return describe(sources, { ...guess, program: { ...program, goPackages } }).map((each) => ({
     origin: overriddenOrigin(each, guessedOrigin(each)),
@@ -139,41 +157,79 @@ export function originsByGuess(
   }));
 }
 
-function chooseRule(
+function examine(
   tree: WeightedCallTree,
-  totals: Float64Array,
-  functions: readonly Described[],
-  program: ProgramTraits,
-): Pick<OwnCodeGuess, "rule" | "organizations"> {
-  if (functions.some(({ effect }) => effect === "only")) return { rule: "prefixes", organizations: [] };
-  const hasOwnFile = functions.some(
-    ({ name, file, known, effect }) => known === "own" && effect !== "foreign" && (name.file || file),
-  );
-  if (!hasOwnFile) {
-    const { own } = rankOrganizations(tree, totals, functions, functions.map(candidateOf));
-    return { rule: "position", organizations: [...own] };
-  }
-  const folders = functions.map((each) => folderOf(each, program));
-  const frameworks = folders.some(Boolean)
-    ? rankOrganizations(tree, totals, functions, folders).frameworks
-    : [];
-  return { rule: "files", organizations: [...frameworks] };
+  prefixes: readonly string[],
+  parse: typeof parseFunctionName,
+): { functions: Described[]; program: ProgramTraits } {
+  const totals = nodeTotals(tree.parent, tree.self);
+  const used = new Uint8Array(tree.names.length);
+  for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
+  const sourceAt = sourcesIn(tree, parse);
+  const sources = tree.names.map((_, i) => sourceAt(i, used[i] === 1));
+  const program = programTraitsOf(sources);
+  return { functions: describe(sources, { prefixes, program }), program };
 }
 
-function guesserOf({ rule, program, ...guess }: OwnCodeGuess): (described: Described) => Origin {
-  // A profile can have as many organizations as functions.
-  const organizations = new Set(guess.organizations);
-  return (described) => {
-    const { name, known } = described;
+function chooseRule(
+  tree: WeightedCallTree,
+  functions: readonly Described[],
+  program: ProgramTraits,
+  given: Application | undefined,
+): Pick<OwnCodeGuess, "rule" | "application"> {
+  if (functions.some(({ effect }) => effect === "only"))
+    return { rule: "prefixes", application: { own: [], frameworks: [] } };
+  const application = given ?? chooseApplication(tree, functions, program);
+  const addsCode = functions.some((each) => each.known !== "own" && application.own.includes(each.package));
+  const goesByFiles = !addsCode && !program.isGopath && functions.some(hasOwnFile);
+  return { rule: goesByFiles ? "files" : "position", application };
+}
+
+function chooseApplication(
+  tree: WeightedCallTree,
+  functions: readonly Described[],
+  program: ProgramTraits,
+  previous?: Application,
+): Application {
+  const members = functions.map(({ name, known, effect, ...each }): Member => {
+    const pkg = effect === "foreign" ? "" : each.package;
+    const reputation = name.package === "main" ? "main" : pkg && reputationOf(name);
+    return {
+      package: pkg,
+      callee: known === "runtime" ? "" : name.package,
+      reputation: pkg === ENTRY_POINTS || reputation === "" ? "popular" : reputation,
+      isInstalled: known === "library",
+    };
+  });
+  const isOwn = functions.map((each) => each.package === "" && hasOwnFile(each) && !program.isGopath);
+  return findApplication(tree, members, { isOwnStack: ownStacks(tree, functions, isOwn), previous });
+}
+
+/** Flags the nodes below an own function, unless that has only passed a request on. */
+function ownStacks(tree: CallNodes, functions: readonly Described[], isOwn: readonly boolean[]): Uint8Array {
+  if (!isOwn.includes(true)) return new Uint8Array(0);
+  const roles = new FunctionRoles();
+  for (const [i, { name, known }] of functions.entries())
+    roles.add(tree.names[i]!, isOwn[i] ? "own" : foreign(known), name);
+  return new Uint8Array(ownCallers(tree, roles, heap).map((caller) => Number(caller !== 0)));
+}
+
+function hasOwnFile({ name, file, known, effect }: Described): boolean {
+  return known === "own" && effect !== "foreign" && (name.file || file) !== "";
+}
+
+function guesserOf({ rule, program, application }: OwnCodeGuess): (described: Described) => Origin {
+  const { own, frameworks } = application;
+  return ({ name, known, package: pkg }) => {
     if (rule === "prefixes") return name.package === "main" ? "own" : foreign(known);
-    if (rule === "files") {
-      const folder = folderOf(described, program);
-      return folder && (isPopularLibrary(name) || organizations.has(folder))
-        ? "library"
-        : (known ?? "library");
-    }
-    if (organizations.has(candidateOf(described))) return "own";
-    return known ?? (organizationOf(name) === "" ? "own" : "library");
+    if (own.includes(pkg)) return "own";
+    if (known === undefined) return rule === "position" && organizationOf(name) === "" ? "own" : "library";
+    if (known !== "own" || pkg === "" || pkg === ENTRY_POINTS || name.package === "main") return known;
+    // In a GOPATH and with Python's short paths, a dependency looks like an own folder.
+    if (name.syntax === "go") return program.isGopath && own.length > 0 ? "library" : "own";
+    const isLibrary =
+      name.syntax === "script" && (reputationOf(name) !== "unknown" || frameworks.includes(pkg));
+    return isLibrary ? "library" : "own";
   };
 }
 
@@ -184,41 +240,6 @@ function overriddenOrigin({ effect }: Described, guessed: Origin): Origin {
 
 function foreign(origin: Origin | undefined): Origin {
   return origin === undefined || origin === "own" ? "library" : origin;
-}
-
-/** Returns the folder of a Python function that may be a library's, or else an empty string. */
-function folderOf({ name, known }: Described, { hasShortPaths }: ProgramTraits): string {
-  return hasShortPaths && known === "own" ? (/^\w+\/(?=.*\.py$)/u.exec(name.file)?.[0] ?? "") : "";
-}
-
-/** Returns the organization of a function that may be own code, or else an empty string. */
-function candidateOf({ name, known, effect }: Described): string {
-  if (effect === "foreign") return "";
-  // A Python application may be installed next to its dependencies.
-  if (name.file.includes("-packages/") && !isPopularLibrary(name))
-    return installedPackageOf(stablePath(name.file)) ?? "";
-  return known === undefined || known === "own" ? organizationOf(name) : "";
-}
-
-function rankOrganizations(
-  tree: WeightedCallTree,
-  totals: Float64Array,
-  functions: readonly Described[],
-  organizations: readonly string[],
-): ReturnType<typeof findApplication> {
-  return findApplication(
-    tree,
-    totals,
-    functions.map(({ name, known }, i) => ({
-      organization: organizations[i]!,
-      package: known === "runtime" ? "" : name.package,
-      isPopular: organizations[i] !== "" && isPopularLibrary(name),
-    })),
-  );
-}
-
-function organizationOf(name: FunctionName): string {
-  return name.syntax === "script" || name.syntax === "plain" ? "" : (codePrefixesOf(name).at(-1) ?? "");
 }
 
 function sourcesIn(
@@ -240,49 +261,17 @@ function sourcesIn(
   };
 }
 
-function programTraitsOf(
-  tree: WeightedCallTree,
-  totals: Float64Array,
-  sources: readonly Source[],
-): ProgramTraits {
+function programTraitsOf(sources: readonly Source[]): ProgramTraits {
   const packages = goPackageSources(sources);
-  const mainModule = moduleFolderOf(packages.get("main")?.file ?? "");
-  const gopathProject = findGopathProject(tree, totals, sources, packages);
+  const inGopath = isGopath(packages);
   return {
     isManaged: sources.some(({ name }) => !isNative(name) && revealsLanguage(name)),
     isJava: sources.some(({ name }) => name.syntax === "java"),
     isGo: sources.some(({ name }) => name.package === "runtime" || name.package === "main"),
     hasShortPaths: !sources.some(({ name }) => FULL_PYTHON_PATH.test(name.file)),
-    mainModule,
-    gopathProject,
-    goPackages: [...goPackageOrigins(packages, { mainModule, gopathProject })],
+    isGopath: inGopath,
+    goPackages: packages.map((each) => goPackageOf(each, inGopath)),
   };
-}
-
-/**
- * Debian and other distributions build in a GOPATH, where dependencies have no version in their
- * paths. The application is then the project of `main`. Many profiles have no sample in `main`, so
- * there the position in the stacks decides.
- */
-function findGopathProject(
-  tree: WeightedCallTree,
-  totals: Float64Array,
-  sources: readonly Source[],
-  packages: ReadonlyMap<string, Source>,
-): string {
-  const projects = new Map<string, string>();
-  for (const [path, { name, file }] of packages) {
-    const origin = knownOrigin(name, file);
-    if (origin === "library") return "";
-    const project = origin === "own" ? gopathProjectOf(file) : "";
-    if (project !== "") projects.set(path, project);
-  }
-  if (projects.size === 0 || projects.has("main")) return projects.get("main") ?? "";
-  const members = sources.map(({ name }) => {
-    const organization = projects.get(name.package) ?? "";
-    return { organization, package: name.package, isPopular: organization !== "" && isPopularLibrary(name) };
-  });
-  return likeliestOrganization(tree, totals, members);
 }
 
 function describe(
@@ -290,13 +279,14 @@ function describe(
   { prefixes, program }: Pick<OwnCodeGuess, "prefixes" | "program">,
 ): Described[] {
   const { isManaged, isJava, isGo } = program;
-  const goPackages = new Map(program.goPackages);
+  const goPackages = new Map(program.goPackages.map((each) => [each[0], each]));
+  const goPackageAt = ({ syntax, package: path }: FunctionName): GoPackage | undefined =>
+    syntax === "go" ? goPackages.get(path) : undefined;
   const originOf = ({ text, name, file, binary, isInKernel }: Source): Origin | undefined => {
     if (text.endsWith("_[k]")) return "runtime";
     // The JVM's profiler puts the binary before a native function: `vdso.clock_gettime`.
     if (isJava && !revealsLanguage(name) && !isGo) return "runtime";
-    const known =
-      (name.syntax === "go" ? goPackages.get(name.package) : undefined) ?? knownOrigin(name, file);
+    const known = goPackageAt(name)?.[1] ?? knownOrigin(name, file);
     if (
       binary !== "" &&
       (known ?? "own") === "own" &&
@@ -307,38 +297,22 @@ function describe(
     if (isInKernel) return "runtime";
     // A Java class in the default package has a plain name, such as `Main.run`.
     if (/^[A-Z][\w$]*\./u.test(name.short) && isJava) return "own";
-    const isOwnCpp = CPP_FILE.test(file) && !isPopularLibrary(name);
+    const isOwnCpp = CPP_FILE.test(file) && reputationOf(name) === "unknown";
     if (!isManaged) return organizationOf(name) === "" || isOwnCpp ? "own" : undefined;
     // In a managed language, native frames belong to the virtual machine or to an extension.
     return organizationOf(name) === "" || name.package.startsWith("java_") ? "runtime" : "library";
   };
   const effectOf = prefixMatcher(prefixes);
-  return sources.map((source) => ({
-    name: source.name,
-    file: source.file,
-    isUsed: source.isUsed,
-    known: originOf(source),
-    effect: source.isUsed ? effectOf(source) : undefined,
-  }));
+  return sources.map((source) => {
+    const { name, file, isUsed } = source;
+    const known = originOf(source);
+    const pkg = goPackageAt(name)?.[2] || packageOf(source, known, program.hasShortPaths);
+    return { name, file, isUsed, known, package: pkg, effect: isUsed ? effectOf(source) : undefined };
+  });
 }
 
-/** Decides for whole packages, because some functions of a package have no real file. */
-function goPackageOrigins(
-  packages: ReadonlyMap<string, Source>,
-  { mainModule, gopathProject }: Pick<ProgramTraits, "mainModule" | "gopathProject">,
-): Map<string, Origin> {
-  return new Map(
-    Array.from(packages.values(), ({ name, file }) => {
-      const isOwn = mainModule !== "" && moduleFolderOf(file) === mainModule;
-      const origin = isOwn ? "own" : (knownOrigin(name, file) ?? "library");
-      const project = gopathProject && gopathProjectOf(file);
-      return [name.package, project && project !== gopathProject ? foreign(origin) : origin];
-    }),
-  );
-}
-
-/** Picks the function whose file is most likely to be in the folder of its package. */
-function goPackageSources(sources: readonly Source[]): Map<string, Source> {
+/** Picks, for each package, the function whose file is most likely to be in its folder. */
+function goPackageSources(sources: readonly Source[]): Source[] {
   const best = new Map<string, Source>();
   // Ranking is slow, and the functions of a package share a few files.
   const ranksByPackage = new Map<string, Map<string, number>>();
@@ -353,12 +327,7 @@ function goPackageSources(sources: readonly Source[]): Map<string, Source> {
     ranksByPackage.set(path, ranks.set(file, fileRank(text, file)));
     if (!best.has(path) || ranks.get(file)! > ranks.get(best.get(path)!.file)!) best.set(path, source);
   }
-  return best;
-}
-
-/** Returns a file's module in Go's cache, which is the same for all versions, or else "". */
-function moduleFolderOf(file: string): string {
-  return withoutMajorVersions(/^[^@]*(?=@v)/u.exec(file)?.[0] ?? "");
+  return [...best.values()];
 }
 
 function isGoSource({ name, file }: Pick<Source, "name" | "file">): boolean {

@@ -267,11 +267,5 @@ function decodeFrames(reports: Reports): FrameTree {
 
 function functionTreeOf({ tree, sides }: FrameTree): WeightedCallTree {
   const functions = identifyFunctions(tree);
-  const selfOf = (aggregates: readonly Aggregate[]): Float64Array =>
-    selfByFunctionNode(functions, sumAggregates(tree, aggregates));
-  return {
-    ...functions,
-    self: selfOf(sides.flat()),
-    baseline: sides.length > 1 ? selfOf(sides[0]!) : undefined,
-  };
+  return { ...functions, self: selfByFunctionNode(functions, sumAggregates(tree, sides.flat())) };
 }

@@ -15,6 +15,8 @@ function compare(a: Costs, b: Costs, { profileTypeId = CPU, samplingInterval = 0
   const builder = new AggregateBuilder();
   const frameOf = (text: string): Frame => {
     const [name = "", line = "1"] = text.split("@");
+    if (name.startsWith("r.io/")) return [name, `/go/pkg/mod/${name.replace(/\.\w+$/u, "")}@v1.0.0/a.go`, 1];
+    if (name.includes("::")) return [name, "", 0];
     return name.includes(".")
       ? [name, "/usr/local/go/src/x/y.go", 1]
       : [`main.${name}`, "/app/main.go", Number(line)];
@@ -102,6 +104,26 @@ describe("the fields of a comparison", () => {
       file: "/app/main.go",
       line: 20,
     });
+  });
+
+  it.each([
+    {
+      name: "the call that enters a library",
+      stack: "login;r.io/bcrypt.Compare;r.io/bcrypt.expand;r.io/blowfish.encrypt",
+      want: { functionName: "main.login", callee: "r.io/bcrypt.Compare" },
+    },
+    {
+      name: "the library that calls another, if own code is not on the way",
+      stack: "net/http.HandlerFunc.ServeHTTP;r.io/auth.Check;r.io/bcrypt.Compare;r.io/bcrypt.expand",
+      want: { functionName: "r.io/auth.Check", callee: "r.io/bcrypt.Compare" },
+    },
+    {
+      name: "no hook of a profiler",
+      stack: "lock;libasyncProfiler.so.LockTracer::UnsafeParkHook",
+      want: { functionName: "main.lock", callee: "" },
+    },
+  ])("blame $name", ({ stack, want }) => {
+    expect(compare(USUAL, { ...USUAL, [`serve;${stack}`]: 4 }).difference.hotspot).toMatchObject(want);
   });
 
   it("leave out what the error of an estimate explains", () => {

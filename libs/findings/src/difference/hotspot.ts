@@ -9,6 +9,7 @@
  */
 import {
   type FunctionSums,
+  libraryOf,
   nodeTotals,
   parseFunctionName,
   sourceFileOf,
@@ -73,9 +74,9 @@ export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot 
   // `index.pairs` has no caller for it.
   const ownGain = sum(gains.filter((_, node) => index.pairs[index.pairOf[node]!]?.caller));
   const prefersOwn = ownGain >= largestGain(oriented(sums, direction)) / 2;
-  const name = deepestOf(
-    preferring(leadersOf(scores, NEARLY_ALL), (each) => prefersOwn && index.origins[each] === "own"),
-  );
+  const leaders = leadersOf(scores, NEARLY_ALL);
+  const own = leaders.filter((each) => prefersOwn && index.origins[each] === "own");
+  const name = deepestOf(own.length > 0 ? own : outsideOfInnermost(attribution, leaders, deepestOf(leaders)));
   if (name === undefined) return undefined;
 
   const isUnder = nodesUnder(attribution, new Set([name]));
@@ -87,8 +88,12 @@ export function findHotspot(tree: ComparedTree, levels: Sides<number>): Hotspot 
   const callees = [...functions.names.keys()]
     .filter((each) => isOnPath(each) && depths[each]! > depths[name]!)
     .sort((x, y) => depths[x]! - depths[y]!);
-  // The inner workings of the standard library say less than the call that enters it.
-  const callee = callees.findLast((each) => isOwnOrLibrary(attribution, each)) ?? callees[0];
+  // The inner workings of another package say less than the call that enters it.
+  const home = packageOf(attribution, name);
+  const callee =
+    callees.findLast((each) => isOwnOrLibrary(attribution, each) && packageOf(attribution, each) === home) ??
+    callees.find((each) => isOwnOrLibrary(attribution, each)) ??
+    callees[0];
   // The hotspot may be a general helper. A caller with a better score tells what it was working
   // for.
   const entry = deepestOf(leadersOf(scores, ALL).filter(isOnPath)) ?? name;
@@ -140,6 +145,22 @@ function scoresOf({ attribution, isGauge }: ComparedTree, sums: Sides<FunctionSu
     isOwnOrLibrary(attribution, name),
   );
   return new Map(candidates.map((name) => [name, isGauge ? gainOf(name) : excessOf(name)]));
+}
+
+/**
+ * A cipher's inner loop is always slow, and what has changed is the code that calls it. So this
+ * leaves out the package of the `innermost` function, if another library leads there.
+ */
+function outsideOfInnermost(attribution: Attribution, names: number[], innermost = 0): number[] {
+  const inner = packageOf(attribution, innermost);
+  return preferring(
+    names,
+    (name) => attribution.index.origins[name] === "library" && packageOf(attribution, name) !== inner,
+  );
+}
+
+function packageOf({ index }: Attribution, name: number): string {
+  return libraryOf(index.parsedNames[name]!, index.origins[name]!) || index.origins[name]!;
 }
 
 function leadersOf(scores: ReadonlyMap<number, number>, fraction: number): number[] {

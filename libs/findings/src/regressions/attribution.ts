@@ -66,8 +66,7 @@ export function attribute(
 ): Attribution {
   const functions = identifyFunctions(lines, oldestAndNewest(lines, aggregates, olderAggregates));
   const self = selfByFunctionNode(functions, sumAggregates(lines, aggregates));
-  const baseline = olderAggregates && selfByFunctionNode(functions, sumAggregates(lines, olderAggregates));
-  const index = indexFunctions({ ...functions, self, baseline }, options);
+  const index = indexFunctions({ ...functions, self }, options);
   const nameIndexes = new Map(functions.names.map((name, i) => [name, i]));
   const libraries = deepestLibraries(index);
   const isAttributed = (node: number): boolean =>

@@ -1,9 +1,9 @@
 import type { Memory } from "@hearth/columns";
 
-import { isDispatcher, wrapsApplication } from "../names/dispatchers.ts";
-import type { FunctionName } from "../names/function-name.ts";
-import { type IdleKind, idleKindOf } from "../names/idle-frames.ts";
-import type { Origin } from "../names/known-code.ts";
+import { isDispatcher, wrapsApplication } from "./dispatchers.ts";
+import type { FunctionName } from "./function-name.ts";
+import { type IdleKind, idleKindOf } from "./idle-frames.ts";
+import type { Origin } from "./known-code.ts";
 import type { CallNodes } from "../weighted-call-tree.ts";
 
 /** All stacks of a runtime begin with these, so a stack is listed under the frame that follows. */

@@ -68,7 +68,7 @@ export { OwnFunctionMatcher } from "./functions/own-function-matcher.ts";
 export { decodeTotals, encodeTotals, ServiceSums, type ServiceTotals } from "./functions/service-sums.ts";
 export { indexServices } from "./functions/split-tree.ts";
 export { reportTopFunctions, type TopFunctionsOptions } from "./functions/top-functions.ts";
-export type { Application } from "./names/application.ts";
+export type { Application, Applications } from "./names/application.ts";
 export { codePrefixesOf } from "./names/code-prefixes.ts";
 export { functionIdentity, isUnnamed, sourceFileOf } from "./names/function-identity.ts";
 export { parseFunctionName, type FunctionName } from "./names/function-name.ts";

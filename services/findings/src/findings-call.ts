@@ -1,4 +1,4 @@
-import type { AnalysisOptions } from "@hearth/analysis";
+import type { AnalysisOptions, Application } from "@hearth/analysis";
 import type { Estimate } from "@hearth/analysis/estimate";
 import type {
   ComparisonInputs,
@@ -63,6 +63,8 @@ export interface FindingsCall {
    * `recent` only repeat the profiles of another service.
    */
   fetchLastSeen(query: Scope & { readonly recent: QueryRange }): Promise<Map<string, number>>;
+  /** Returns the packages that are the selected service's program, if they are known. */
+  fetchApplication(selection: SampleSelection): Promise<Application | undefined>;
   /** Returns the prefixes of names with which the tenants identify their own code. */
   fetchOwnCodePrefixes(): Promise<string[]>;
 

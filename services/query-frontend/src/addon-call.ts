@@ -12,6 +12,7 @@ import { chooseSubset, fetchAggregates, fetchAggregateUsage } from "./queries/ag
 import { fetchComparison } from "./queries/aggregates/comparison-query.ts";
 import { optionsOf, selectionOf } from "./queries/analysis-request.ts";
 import { fetchOwnCodePrefixes } from "./queries/functions/own-code-prefixes.ts";
+import { fetchApplication } from "./queries/functions/service-application.ts";
 import { fetchLabelValues, fetchSeries } from "./queries/labels/label-queries.ts";
 import { fetchLastSeen } from "./queries/labels/last-seen.ts";
 import { fetchRateDuration, withProration } from "./queries/usage/proration.ts";
@@ -66,6 +67,7 @@ export function addonCall(frontend: QueryFrontend, call: QueryCall) {
     fetchLabelValues: (query: Parameters<typeof fetchLabelValues>[1]) =>
       fetchLabelValues(frontend, query, call),
     fetchLastSeen: (query: Parameters<typeof fetchLastSeen>[1]) => fetchLastSeen(frontend, query, call),
+    fetchApplication: (selection: SampleSelection) => fetchApplication(frontend, [selection], call),
     fetchOwnCodePrefixes: () => fetchOwnCodePrefixes(frontend, call),
 
     preferringSdks(askedService: string) {

@@ -5,6 +5,7 @@ import type { Clock } from "@hearth/runtime";
 import type { Identity } from "@hearth/tenancy";
 import type { IndexState } from "@hearth/tenant-store/debug-files";
 
+import type { ApplicationCache } from "./application-cache.ts";
 import type { MetadataClient } from "./clients.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import type { QueryExecutor } from "./execute/query-executor.ts";
@@ -18,6 +19,8 @@ export interface QueryFrontend {
   readonly executor: QueryExecutor;
   readonly merger: Merger;
   readonly counter: QueryCounter;
+  /** Without it, each analysis guesses the application from its own samples. */
+  readonly applications?: ApplicationCache;
   readonly metadata: MetadataClient;
   /**
    * Returns the limits for a query that spans the given tenants. It is called for every query,

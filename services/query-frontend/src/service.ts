@@ -6,6 +6,7 @@ import type { TenantDeletions } from "@hearth/tenant-store";
 import type { MemoryPool, TaskThreads, Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
+import { ApplicationCache } from "./application-cache.ts";
 import { AsyncQueries, type AsyncQueriesDeps } from "./async/async-queries.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import { type CorruptBlock, CorruptBlocks } from "./corruption/corrupt-blocks.ts";
@@ -72,6 +73,7 @@ export class QueryFrontendService implements AsyncDisposable {
     this.#frontend = {
       executor: new QueryExecutor(plan, { ...measured, merger: this.#merger }),
       merger: this.#merger,
+      applications: new ApplicationCache(deps.clock),
       counter: new QueryCounter(measured),
       metadata: deps.metadata,
       debugInfoState: deps.debugInfoState,
@@ -91,6 +93,9 @@ export class QueryFrontendService implements AsyncDisposable {
   /** Starts the background tasks. */
   start(): void {
     this.#tenantDeletions.register("corruptBlocks", ({ tenant }) => this.#corruptBlocks.forget(tenant));
+    this.#tenantDeletions.register("applications", ({ tenant }) =>
+      this.#frontend.applications?.forget(tenant),
+    );
     this.#tasks.spawn("corrupt blocks", (stop) => this.#corruptBlocks.recheckUntil(stop));
     this.#asyncQueries?.start();
   }

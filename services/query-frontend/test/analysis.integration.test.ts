@@ -133,7 +133,7 @@ describe("AnalysisService", () => {
       Array.from({ length: 20 }, (_, n) => `${prefix}${n}`.padEnd(60_000, "x"));
     const callees = names("fmt.F");
     const stacks = names("main.f").flatMap((caller) => callees.map((callee) => `${caller};${callee} 1`));
-    const data = { frames: [encodedFrames(...stacks)] };
+    const data = { applications: {}, frames: [encodedFrames(...stacks)] };
     const analyze = (maxRows: number) =>
       encodeAnalysis(
         { type: "profile", data, options: { maxRows } },

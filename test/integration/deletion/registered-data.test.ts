@@ -45,6 +45,7 @@ const PLACES: Partial<Record<TenantDataKind | "none", readonly string[]>> = {
   ],
   arrivals: ["/hearth.v1.ArrivalsService", "arrival-log.ts", "arrival-recorder.ts", "arrivals-service.ts"],
   findings: ["check-runner.ts", "check-session.ts"],
+  applications: ["application-cache.ts"],
   changes: ["reporter.ts", "alertmanager.ts"],
   checkClaims: ["checker.ts"],
   corruptBlocks: ["corrupt-blocks.ts"],

@@ -60,6 +60,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     await frontend.call("hearth.v1.AnalysisService/RefreshFindings", {});
     return () => frontend.call("hearth.v1.AnalysisService/ListFindings", {});
   },
+  applications: { testedIn: "services/query-frontend/src/application-cache.test.ts" },
   changes: { testedIn: "services/findings/src/monitor/metric.test.ts" },
   async acceptances({ frontend }, mark) {
     await frontend.call("hearth.v1.AnalysisService/AcceptRelease", {

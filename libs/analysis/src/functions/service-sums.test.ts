@@ -9,7 +9,7 @@ const TREE = {
 };
 
 function reportOf(forRanking: boolean): Uint8Array {
-  const sums = new ServiceSums({ pairRules: {}, prefixes: [], search: "", forRanking });
+  const sums = new ServiceSums({ pairRules: {}, prefixes: [], applications: "", search: "", forRanking });
   sums.add({ ...TREE, self: [0, 0, 1, 0, 4, 8, 16] }, "shop");
   sums.add({ ...TREE, self: [0, 3, 0, 5, 0, 7, 0] }, "shop");
   return sums.report().totals;

@@ -1,3 +1,4 @@
+import type { Application, Applications } from "../names/application.ts";
 import type { Origin } from "../names/known-code.ts";
 import { findOrigins } from "../names/own-code.ts";
 import type { WeightedCallTree } from "../weighted-call-tree.ts";
@@ -23,17 +24,21 @@ interface TotalsQuery {
   readonly pairRules: Readonly<Record<string, string>>;
   /** The name or path prefixes that mark own code, for the services without `pairRules`. */
   readonly prefixes: readonly string[];
+  /** The {@link Applications} of those services, as JSON, or an empty string. */
+  readonly applications: string;
 }
 
 /** Sums partial trees by service, function and call pair. See `TotalsQuery` in `query.proto`. */
 export class ServiceSums {
   readonly #query: TotalsQuery;
   readonly #rules: ReadonlyMap<string, PairRules>;
+  readonly #applications: ReadonlyMap<string, Application>;
   readonly #parse = rememberingParser();
   readonly #services = new Map<string, { readonly origins: OriginCache; readonly sum: FunctionTotals }>();
 
   constructor(query: TotalsQuery) {
     this.#query = query;
+    this.#applications = new Map(Object.entries(JSON.parse(query.applications || "{}") as Applications));
     this.#rules = new Map(
       Object.entries(query.pairRules).map(([service, json]) => [service, JSON.parse(json) as PairRules]),
     );
@@ -43,7 +48,8 @@ export class ServiceSums {
     const known = this.#services.get(service);
     const given = this.#rules.get(service);
     const cache = known?.origins ?? (given && new OriginCache(given));
-    const found = cache?.of(tree, this.#parse) ?? findOrigins(tree, this.#query, this.#parse);
+    const hints = { prefixes: this.#query.prefixes, application: this.#applications.get(service) };
+    const found = cache?.of(tree, this.#parse) ?? findOrigins(tree, hints, this.#parse);
     const index = indexNodes(tree, found, this.#query.search);
     const totals = totalsOf(index, sumFunctions(index, tree.self));
     const sum = withPart(known?.sum, this.#query.forRanking ? withoutCallees(totals) : totals);

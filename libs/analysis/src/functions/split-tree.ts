@@ -1,4 +1,5 @@
 import type { Aggregate, AggregatedProfile, LineTree } from "../aggregates/aggregated-profile.ts";
+import type { Applications } from "../names/application.ts";
 import { type FunctionName, parseFunctionName } from "../names/function-name.ts";
 import { type FunctionTree, identifyFunctions } from "../names/identify-functions.ts";
 import { likelierFile } from "../names/source-path.ts";
@@ -9,16 +10,19 @@ const MAX_REMEMBERED_NAMES = 100_000;
 
 /**
  * Yields a function index for each `service_name` in the aggregates. Which functions count as the
- * user's own code is decided per service, with the help of the tenant's `prefixes`.
+ * user's own code is decided per service, with the help of the tenant's `prefixes` and the
+ * known `applications`.
  */
 export function* indexServices(
   { tree, aggregates }: AggregatedProfile,
   prefixes: readonly string[],
+  applications: Applications = {},
 ): Generator<[service: string, index: FunctionIndex]> {
   const treeOf = treeSplitter(tree, identifyFunctions(tree));
   const parse = rememberingParser();
+  const known = new Map(Object.entries(applications));
   for (const [service, own] of Map.groupBy(aggregates, ({ labels }) => labels["service_name"] ?? ""))
-    yield [service, indexFunctions(treeOf(own), { prefixes }, parse)];
+    yield [service, indexFunctions(treeOf(own), { prefixes, application: known.get(service) }, parse)];
 }
 
 /**

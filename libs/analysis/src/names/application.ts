@@ -35,6 +35,9 @@ export interface Application {
   readonly frameworks: readonly string[];
 }
 
+/** Maps service names to their applications. The key is "" if all services are analyzed as one. */
+export type Applications = Readonly<Record<string, Application>>;
+
 /**
  * Multiplies the score by what is known about a package. A package has the highest prior of its
  * functions.

@@ -1,4 +1,4 @@
-import type { AnalysisOptions } from "../index.ts";
+import type { AnalysisOptions, Application } from "../index.ts";
 import type { EncodedAggregates } from "./decode-aggregates.ts";
 import type { UsageReports } from "./decode-usage.ts";
 import type { ReducedFunctions } from "./function-data.ts";
@@ -37,6 +37,8 @@ export interface ComparisonInputs {
   readonly stepMs: number;
   /** The sums of all profiles, if a side is large and the caller needs them. */
   readonly whole: ReducedFunctions | undefined;
+  /** The application of the service, if both sides select the same one. */
+  readonly application?: Application | undefined;
   /** The time that each side's rates are divided by. By default, it is the profiled time. */
   readonly divisorsMs?: readonly (number | undefined)[];
   /** Whether these divisors make each level equal to its total, as for a span or trace. */

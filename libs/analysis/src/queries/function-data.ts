@@ -7,6 +7,9 @@ import {
   analyzeProfile,
   analyzeTotals,
   type Aggregate,
+  type Application,
+  applicationOf,
+  type Applications,
   compareText,
   decodeTotals,
   FOLDED_NAME,
@@ -20,6 +23,7 @@ import {
   indexServices,
   type LineTree,
   type OwnCode,
+  type OwnCodeHints,
   ownValues,
   type ProfileAnalysis,
   selfByFunctionNode,
@@ -39,7 +43,9 @@ type Reports = readonly (readonly Uint8Array[])[];
  * Either the whole call tree of one selection (see `TREE_VIEW_FRAMES` in `query.proto`), or the
  * totals and graphs to which the backends have reduced it.
  */
-export type FunctionData = { readonly frames: readonly Uint8Array[] } | ReducedFunctions;
+export type FunctionData =
+  | { readonly frames: readonly Uint8Array[]; readonly applications: Applications }
+  | ReducedFunctions;
 
 export interface ReducedFunctions {
   readonly overview: Overview;
@@ -63,22 +69,35 @@ export interface Overview {
  */
 const MIN_SERVICE_NODES = 200;
 
+/** Applies `applicationOf` to the reported trees of a service, unless they have no samples. */
+export function applicationIn(
+  input: OwnCodeHints & { frames: readonly Uint8Array[] },
+): Application | undefined {
+  const tree = functionTreeOf(decodeFrames([input.frames]));
+  return tree.parent.length > 1 ? applicationOf(tree, input) : undefined;
+}
+
 /** Guesses from the heavy nodes which code is the application's own, rather than a library's. */
 export function overviewOf(input: {
   frames: Reports;
   prefixes: readonly string[];
+  applications: Applications;
   byService: boolean;
 }): Overview {
+  const { prefixes, applications } = input;
   const { tree, sides } = decodeFrames(input.frames);
   const totals = sides.map((aggregates) =>
     sumAggregates(tree, aggregates).reduce((sum, value) => sum + value, 0),
   );
   if (!input.byService) {
-    const index = indexFunctions(functionTreeOf({ tree, sides }), input);
+    const index = indexFunctions(functionTreeOf({ tree, sides }), {
+      prefixes,
+      application: applications[""],
+    });
     return { rules: { "": rulesOf(index) }, ownCode: index.ownCode, totals };
   }
   const rules = new Map<string, string>();
-  for (const [service, index] of indexServices({ tree, aggregates: sides.flat() }, input.prefixes))
+  for (const [service, index] of indexServices({ tree, aggregates: sides.flat() }, prefixes, applications))
     if (index.tree.parent.length >= MIN_SERVICE_NODES) rules.set(service, rulesOf(index));
   return { rules: Object.fromEntries(rules), totals };
 }
@@ -88,7 +107,11 @@ export function functionBuffers(data: FunctionData): readonly Uint8Array[] {
 }
 
 export function analyzeFunctions(data: FunctionData, options: AnalysisOptions): ProfileAnalysis {
-  if ("frames" in data) return analyzeProfile(functionTreeOf(decodeFrames([data.frames])), options);
+  if ("frames" in data)
+    return analyzeProfile(functionTreeOf(decodeFrames([data.frames])), {
+      ...options,
+      application: data.applications[""],
+    });
   const { totals, ...rest } = decodeReduced(data, options);
   return { ...analyzeTotals(totals[0]!, options), ...rest };
 }
@@ -129,7 +152,11 @@ export function* totalsByService(data: FunctionData, prefixes: readonly string[]
     return;
   }
   const { tree, sides } = decodeFrames([data.frames]);
-  for (const [service, index] of indexServices({ tree, aggregates: sides.flat() }, prefixes))
+  for (const [service, index] of indexServices(
+    { tree, aggregates: sides.flat() },
+    prefixes,
+    data.applications,
+  ))
     yield [service, totalsIn(index)];
 }
 
@@ -148,7 +175,8 @@ export function largestFunctions(input: { data: FunctionData; prefixes: readonly
       .map(([name]) => name);
   if (!("frames" in data))
     return { names: largest(decodeReduced(data, {}).totals[0]!), pairRules: data.overview.rules[""]! };
-  const index = indexFunctions(functionTreeOf(decodeFrames([data.frames])), input);
+  const hints = { prefixes: input.prefixes, application: data.applications[""] };
+  const index = indexFunctions(functionTreeOf(decodeFrames([data.frames])), hints);
   return { names: largest(totalsIn(index)), pairRules: rulesOf(index) };
 }
 

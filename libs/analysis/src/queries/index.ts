@@ -8,6 +8,7 @@ export { decodeAggregates, decodeSides, type EncodedAggregates } from "./decode-
 export { decodeRecordings, decodeUsage, type UsageReports } from "./decode-usage.ts";
 export {
   analyzeFunctions,
+  applicationIn,
   decodeReduced,
   functionBuffers,
   type FunctionData,

@@ -6,7 +6,7 @@
  * names don't match, or if "faster" came with a new runtime. It becomes "slower" if the garbage
  * collector works harder.
  */
-import type { Aggregate, LineTree } from "@hearth/analysis";
+import type { Aggregate, LineTree, OwnCodeHints } from "@hearth/analysis";
 import { largest, sum } from "@hearth/analysis/statistics";
 
 import { blindSpotOf } from "../blind-spot.ts";
@@ -42,10 +42,7 @@ export interface ComparedAggregates extends Sides<readonly Aggregate[]> {
   readonly isGauge: boolean;
 }
 
-export interface FindingOptions extends Omit<SummaryContext, "isGauge"> {
-  /** The name or path prefixes with which the tenant has marked functions as its own code. */
-  readonly prefixes?: readonly string[] | undefined;
-}
+export type FindingOptions = Omit<SummaryContext, "isGauge"> & OwnCodeHints;
 
 /** The shorter side has too few profiles. It covers `measuredMs`. */
 export interface TooEarly {

@@ -46,6 +46,7 @@ export const TENANT_DATA = {
     deletedWith: "profiles",
     prefixes: [`${TENANTS_PREFIX}*/findings/`],
   },
+  applications: { title: "the guess of each service's own code", deletedWith: "profiles" },
   changes: { title: "findings in the metrics and alerts", deletedWith: "profiles" },
   acceptances: {
     title: "accepted releases, with their notes",

@@ -57,8 +57,12 @@ async function runScan(reader: Reader, scan: Scan): Promise<Scan> {
   const { profileTypeId, prefixes, call } = reader;
   const { side } = scan;
   const stepMs = isGauge(profileTypeId) ? aggregateStepMs(side.end - side.start, true) : SCAN_STEP_MS;
-  const aggregates = await call.fetchAggregates(selectionOf(reader, side), stepMs);
-  return runTask(call, "scan", { scan, aggregates, profileTypeId, prefixes }, aggregates);
+  const selection = selectionOf(reader, side);
+  const [aggregates, application] = await Promise.all([
+    call.fetchAggregates(selection, stepMs),
+    call.fetchApplication(selection),
+  ]);
+  return runTask(call, "scan", { scan, aggregates, profileTypeId, prefixes, application }, aggregates);
 }
 
 /** Picks comparable sides, measures each pair, and concludes (docs/internals/finding-method.md). */

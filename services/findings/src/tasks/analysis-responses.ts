@@ -50,7 +50,7 @@ export interface StoredRegression extends StoredRecord {
 }
 
 export function comparisonResponse(task: ComparisonTask): object {
-  const { profileTypeId, options, selections, levelsAreTotals } = task;
+  const { profileTypeId, options, selections, levelsAreTotals, application } = task;
   // If the aggregates cover only some of the profiles, `whole` has the sums of all of them.
   const whole = task.whole && decodeReduced(task.whole, options);
   const sides = decodeComparison(task, task.isAgainstPeers);
@@ -58,7 +58,7 @@ export function comparisonResponse(task: ComparisonTask): object {
   const isSameCode = version === undefined && !task.isOtherCode;
   const { finding, ...rest } = compareProfiles(
     sides,
-    { ...options, profileTypeId, version, isSameCode, levelsAreTotals },
+    { ...options, application, profileTypeId, version, isSameCode, levelsAreTotals },
     whole,
   );
   return {
@@ -71,7 +71,10 @@ export function comparisonResponse(task: ComparisonTask): object {
 export function peakResponse({ peak, inputs, prefixes, ...question }: ExplanationTask): object {
   const compared = inputs && {
     ...inputs,
-    difference: compareAmounts(decodeComparison(inputs, inputs.isAgainstPeers), { prefixes }),
+    difference: compareAmounts(decodeComparison(inputs, inputs.isAgainstPeers), {
+      prefixes,
+      application: inputs.application,
+    }),
   };
   return explainPeak(peak, compared, question);
 }

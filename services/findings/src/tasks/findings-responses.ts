@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import type { OwnCodeHints } from "@hearth/analysis";
 import {
   type ComparisonInputs,
   decodeAggregates,
@@ -95,11 +96,10 @@ export interface MeasureTask {
   readonly version: string | undefined;
 }
 
-export interface ScanTask {
+export interface ScanTask extends OwnCodeHints {
   readonly scan: Scan;
   readonly aggregates: EncodedAggregates;
   readonly profileTypeId: string;
-  readonly prefixes: readonly string[];
 }
 
 /** Limits the message to the main thread. No call has the time to run more checks than this. */
@@ -223,9 +223,10 @@ export function chooseSidesOf({ request, a, b }: SidesTask): ChosenSides {
  * finding's selections gets the same numbers.
  */
 export function measurePair({ inputs, ...options }: MeasureTask): Finding {
-  const { profileTypeId } = inputs;
+  const { profileTypeId, application } = inputs;
   return (
-    compareStatistics(decodeComparison(inputs), { ...options, profileTypeId }).overall.finding ?? NO_SAMPLES
+    compareStatistics(decodeComparison(inputs), { ...options, profileTypeId, application }).overall.finding ??
+    NO_SAMPLES
   );
 }
 

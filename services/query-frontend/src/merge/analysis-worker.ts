@@ -1,4 +1,4 @@
-import { decodeRecordings, largestFunctions, overviewOf } from "@hearth/analysis/queries";
+import { applicationIn, decodeRecordings, largestFunctions, overviewOf } from "@hearth/analysis/queries";
 import { ResponseLimit, type Encoding } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
@@ -25,5 +25,7 @@ export const overlaps = workerTask(({ ebpf, preferred }: Record<"ebpf" | "prefer
 );
 
 export const overview = workerTask(overviewOf);
+
+export const application = workerTask(applicationIn);
 
 export const largest = workerTask(largestFunctions);

@@ -1,4 +1,5 @@
 import {
+  type applicationIn,
   functionBuffers,
   type largestFunctions,
   type Overview,
@@ -196,6 +197,14 @@ export class Merger implements AsyncDisposable {
   /** Guesses from a profile's heavy nodes which code is the application's own. */
   overview(input: Parameters<typeof overviewOf>[0], call: MergeCall): Promise<Overview> {
     return this.#runAnalysis("overview", input, input.frames.flat(), call);
+  }
+
+  /** Finds the packages that behave like the application in a service's heavy nodes. */
+  application(
+    input: Parameters<typeof applicationIn>[0],
+    call: MergeCall,
+  ): Promise<ReturnType<typeof applicationIn>> {
+    return this.#runAnalysis("application", input, input.frames, call);
   }
 
   /** Chooses the largest functions, for a chart of their cost over time. */

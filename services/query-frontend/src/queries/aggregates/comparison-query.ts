@@ -14,6 +14,7 @@ import type { MergeCall } from "../../merge/merger.ts";
 import { allowSubsamples } from "../../plan/query-scope.ts";
 import type { QueryFrontend } from "../../query-frontend.ts";
 import { fetchReducedFunctions } from "../functions/functions-query.ts";
+import { fetchApplication } from "../functions/service-application.ts";
 import { fetchProratedSelection } from "../usage/proration.ts";
 import {
   fetchAggregates,
@@ -45,6 +46,7 @@ export async function fetchComparison(
     fetchProratedSelection(frontend, asked.a, profileTypeId, call),
     fetchProratedSelection(frontend, asked.b, profileTypeId, call),
   ]);
+  const application = fetchApplication(frontend, [a, b], call);
   const rangeMs = Math.max(lengthOf(a), lengthOf(b));
   const buckets = { stepMs: aggregateStepMs(rangeMs, isGauge(profileTypeId)), maxStepMs: rangeMs / 2 };
   const fetchBuilds = (side: SampleSelection) =>
@@ -62,7 +64,14 @@ export async function fetchComparison(
       builds: builds[i]!,
       sampledTotal: undefined,
     }));
-    return { profileTypeId, stepMs: buckets.stepMs, whole: undefined, a: ownA!, b: ownB! };
+    return {
+      profileTypeId,
+      stepMs: buckets.stepMs,
+      whole: undefined,
+      application: await application,
+      a: ownA!,
+      b: ownB!,
+    };
   }
 
   const usages = await Promise.all(
@@ -73,7 +82,11 @@ export async function fetchComparison(
   const isLarge = usages.some((usage) => chooseSubset(usage, buckets).sample);
   const whole =
     options && isLarge
-      ? await fetchReducedFunctions(frontend, { ...options, sides: [a, b] }, call)
+      ? await fetchReducedFunctions(
+          frontend,
+          { ...options, application: await application, sides: [a, b] },
+          call,
+        )
       : undefined;
   const sides = [a, b].map((side, i) => ({
     ...side,
@@ -86,7 +99,14 @@ export async function fetchComparison(
     builds: builds[i]!,
     sampledTotal: sample && total,
   }));
-  return { profileTypeId, stepMs: buckets.stepMs, whole, a: inputsA!, b: inputsB! };
+  return {
+    profileTypeId,
+    stepMs: buckets.stepMs,
+    whole,
+    application: await application,
+    a: inputsA!,
+    b: inputsB!,
+  };
 }
 
 /**

@@ -5,7 +5,7 @@
  * source files. If that is the whole tree, nothing else is needed. Otherwise, the guess is made
  * from the overview, and the backends apply it to their parts of the tree.
  */
-import type { AnalysisOptions, Graphs } from "@hearth/analysis";
+import type { AnalysisOptions, Applications, Graphs } from "@hearth/analysis";
 import type { FunctionData, Overview, ReducedFunctions } from "@hearth/analysis/queries";
 import { type TreeReport, TreeView } from "@hearth/proto/hearth/query/v1";
 import type { AnalyzeProfileRequest } from "@hearth/proto/hearth/v1";
@@ -25,6 +25,7 @@ import {
 } from "../rounds/tree-reader.ts";
 import { fetchProratedSelection } from "../usage/proration.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
+import { fetchApplication } from "./service-application.ts";
 
 export interface FunctionsQuery extends AnalysisOptions {
   /** One selection, or the two sides of a comparison. */
@@ -34,6 +35,8 @@ export interface FunctionsQuery extends AnalysisOptions {
   readonly forRanking?: boolean;
   readonly allowedDownsampling?: Partial<AllowedDownsampling>;
 }
+
+type HintedQuery = FunctionsQuery & { readonly applications: Applications };
 
 /** An overview has at least this many of the heaviest nodes. */
 const OVERVIEW_NODES = 4096;
@@ -58,6 +61,7 @@ export function fetchFunctions(
   call: MergeCall,
 ): Promise<FunctionData> {
   return readTrees(frontend, { allowedDownsampling: DOWNSAMPLING, ...query }, call, async (reader) => {
+    const pending = fetchApplications(frontend, query, call);
     // As a shortcut, we skip the overview and let the backend guess which code is the
     // application's. That takes three conditions:
     // - `forRanking`: the shortcut yields only totals, and other analyses also need graphs or the
@@ -69,7 +73,7 @@ export function fetchFunctions(
     const { isEstimate, leafCount } = reader.plans[0]!;
     const { forRanking, byService = false, prefixes = [] } = query;
     if (forRanking && isEstimate && leafCount === 1) {
-      const totals = { forRanking, prefixes: [...prefixes] };
+      const totals = { forRanking, prefixes: [...prefixes], applications: JSON.stringify(await pending) };
       const all = (await reader.round({ view: TreeView.NONE, maxNodes: 0, byService, totals })).flat();
       // `rules` holds the guess for each service, as JSON. Without `byService`, all services are
       // analyzed as one, under the key "". The backend reports only that guess, as `pairRules`.
@@ -78,9 +82,10 @@ export function fetchFunctions(
       if (byService || overview.rules[""])
         return { overview, totals: [all.map((one) => new Uint8Array(one.totals))], graphs: {} };
     }
-    const reports = await fetchOverview(frontend, reader, query);
-    if (reports.flat().every(isWhole)) return { frames: reports[0]!.map(({ tree }) => tree) };
-    return reduce(reader, query, await overviewOf(frontend, reports, query, call));
+    const [reports, applications] = await Promise.all([fetchOverview(frontend, reader, query), pending]);
+    if (reports.flat().every(isWhole)) return { frames: reports[0]!.map(({ tree }) => tree), applications };
+    const hinted = { ...query, applications };
+    return reduce(reader, hinted, await overviewOf(frontend, reports, hinted, call));
   });
 }
 
@@ -92,8 +97,20 @@ export function fetchReducedFunctions(
 ): Promise<ReducedFunctions> {
   return readTrees(frontend, { allowedDownsampling: DOWNSAMPLING, ...query }, call, async (reader) => {
     const reports = await fetchOverview(frontend, reader, query);
-    return reduce(reader, query, await overviewOf(frontend, reports, query, call));
+    const hinted = { ...query, applications: await fetchApplications(frontend, query, call) };
+    return reduce(reader, hinted, await overviewOf(frontend, reports, hinted, call));
   });
+}
+
+/** A list of all services cannot read more for each, so it uses only what is known already. */
+async function fetchApplications(
+  frontend: QueryFrontend,
+  { sides, byService, application: given }: FunctionsQuery,
+  call: MergeCall,
+): Promise<Applications> {
+  if (byService) return (call.tenants.length === 1 && frontend.applications?.known(call.tenants[0]!)) || {};
+  const application = given ?? (await fetchApplication(frontend, sides, call));
+  return application ? { "": application } : {};
 }
 
 function fetchOverview(
@@ -108,19 +125,15 @@ function fetchOverview(
 function overviewOf(
   { merger }: QueryFrontend,
   reports: readonly TreeReport[][],
-  { prefixes = [], byService = false }: FunctionsQuery,
+  { prefixes = [], byService = false, applications }: HintedQuery,
   call: MergeCall,
 ): Promise<Overview> {
   const frames = reports.map((side) => side.map(({ tree }) => tree));
-  return merger.overview({ frames, prefixes, byService }, call);
+  return merger.overview({ frames, prefixes, applications, byService }, call);
 }
 
 /** Has the backends reduce their trees to totals and graphs, using the guess in `overview`. */
-async function reduce(
-  reader: TreeReader,
-  query: FunctionsQuery,
-  overview: Overview,
-): Promise<ReducedFunctions> {
+async function reduce(reader: TreeReader, query: HintedQuery, overview: Overview): Promise<ReducedFunctions> {
   const { maxNodes = 0, byService = false, prefixes = [], search = "", focus = [], functionName } = query;
   const views: [keyof Graphs, TreeView, string[]][] = [];
   if (!query.omitGraph) views.push(["graph", TreeView.FUNCTIONS, [...focus]]);
@@ -138,6 +151,7 @@ async function reduce(
     // are keyed by service, or by "" if all services are analyzed as one.
     pairRules: overview.rules,
     prefixes: [...prefixes],
+    applications: JSON.stringify(query.applications),
     search,
     forRanking: query.forRanking ?? false,
   };

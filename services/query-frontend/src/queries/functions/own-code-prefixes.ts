@@ -1,6 +1,7 @@
 import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
 
-import type { QueryCall, QueryFrontend } from "../../query-frontend.ts";
+import type { MergeCall } from "../../merge/merger.ts";
+import type { QueryFrontend } from "../../query-frontend.ts";
 
 const SETTING = "hearth.own-code-prefixes";
 
@@ -15,7 +16,7 @@ const TIMEOUT_MS = 2000;
  * Returns the name prefixes that the queried tenants have configured to identify their own code. If
  * the setting is unusable, we ignore it and add a warning instead of failing the call.
  */
-export async function fetchOwnCodePrefixes(frontend: QueryFrontend, call: QueryCall): Promise<string[]> {
+export async function fetchOwnCodePrefixes(frontend: QueryFrontend, call: MergeCall): Promise<string[]> {
   using limit = deadline(TIMEOUT_MS, frontend.clock, call.signal);
   const ignore = (reason: string): string[] => {
     call.warnings.add(`the setting ${SETTING} was ignored: ${reason}`);

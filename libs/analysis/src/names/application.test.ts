@@ -126,6 +126,24 @@ it.each(LANGUAGES.filter(({ own }) => own))(
   },
 );
 
+it.each(["com/fasterxml/Mapper.write", "org/rare/Mapper.write"])(
+  "a thin Java application that hands everything to %s stays the only own code",
+  (library) => {
+    const stack = `org/eclipse/jetty/Server.handle;com/acme/Cart.buy;${library}`;
+    expect(ownNames({ [stack]: 60, [`${stack};java/util/Arrays.sort`]: 40 })).toEqual(["buy"]);
+  },
+);
+
+it("the module of Go's main is the program, wherever the cache is", () => {
+  const [run, buy] = [
+    "main.run@@/cache/r.io/shop@v1.0.0/main.go",
+    "r.io/shop/cart.buy@@/cache/r.io/shop@v1.0.0/cart/a.go",
+  ];
+  const read = "r.io/db.read@@/cache/r.io/db@v1.0.0/a.go";
+  const stacks = { [run]: 1, [buy]: 1, [read]: 9, [`${read};sort.Sort`]: 9 };
+  expect(ownNames(stacks)).toEqual(["buy", "run"]);
+});
+
 it("the packages of an npm scope are one program", () => {
   const [runtime, util, clone] = ["@flow/runtime/a.js:send", "@flow/util/a.js:copy", "rare/a.js:clone"].map(
     (frame) => `node_modules/${frame}:1`,

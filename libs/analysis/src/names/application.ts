@@ -61,6 +61,11 @@ const CALLBACK_FACTOR = 4;
 const INCUMBENT_FACTOR = 2;
 /** In a profile of a few stacks, all entropies can be 0. The shares then decide. */
 const MIN_ENTROPY = 0.01;
+/**
+ * Without files, a thin application looks like a framework, because it hands everything to one
+ * library. So the stacks on which such a package was called back count with this much more entropy.
+ */
+const CALLBACK_ENTROPY = 0.5;
 /** An installed package must be on this many times the stacks of the user's own files. */
 const MIN_INSTALLED_RATIO = 10;
 /** A profile can have as many packages as functions, but an application has few. */
@@ -145,10 +150,11 @@ export function findApplication(
   return { own: namesOf([best, ...peers]), frameworks: namesOf(frameworks) };
 }
 
-function scoreOf({ name, prior, value, callbackValue, callees }: Package): number {
+function scoreOf({ name, isInstalled, prior, value, callbackValue, callees }: Package): number {
   let entropy = name === ENTRY_POINTS ? 0 : MIN_ENTROPY;
   for (const part of callees.values()) if (part > 0) entropy -= (part / value) * Math.log2(part / value);
-  return value > 0 ? (value + callbackValue) * entropy * prior : 0;
+  const calledBack = callbackValue * (entropy + (isInstalled ? 0 : CALLBACK_ENTROPY));
+  return value > 0 ? (value * entropy + calledBack) * prior : 0;
 }
 
 /** How the current stack has passed control on since its last frame of a package. */

@@ -40,9 +40,10 @@ const JAVA_HOST = startsWithAny(`jakarta kotlinx akka reactor picocli one.profil
   org.(?:springframework glassfish jboss xnio eclipse.jetty apache.(?:catalina coyote tomcat felix
   pekko)) io.(?:netty grpc vertx quarkus micronaut undertow ktor javalin dropwizard pyroscope)`);
 const JAVA_LIBRARY = startsWithAny(`okhttp3 okio feign datadog redis ch.qos ml.dmlc net.bytebuddy
-  software.amazon org.(?:apache eclipse hibernate postgresql slf4j junit gradle jetbrains aspectj
-  datadog) io.(?:micrometer lettuce reactivex opentelemetry prometheus) com.(?:google fasterxml zaxxer
-  mysql mongodb amazonaws datadog github.benmanes)`);
+  software.amazon org.(?:hibernate postgresql slf4j junit gradle jetbrains aspectj datadog
+  eclipse.persistence apache.(?:commons http hc logging log4j lucene kafka hadoop poi pdfbox ibatis
+  avro thrift xerces velocity shiro camel cxf)) io.(?:micrometer lettuce reactivex opentelemetry
+  prometheus) com.(?:google fasterxml zaxxer mysql mongodb amazonaws datadog github.benmanes)`);
 
 const DOTNET_STANDARD = startsWithAny("System Internal Interop mscorlib Microsoft.Win32");
 const DOTNET_HOST = startsWithAny("Microsoft.AspNetCore Grpc Pyroscope Datadog");

@@ -13,7 +13,7 @@ import { commonPrefixes, type PrefixEffect, prefixMatcher } from "./code-prefixe
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
 import { FunctionRoles, ownCallers } from "./function-roles.ts";
 import { knownOrigin, type Origin, reputationOf, sharedLibraryOrigin } from "./known-code.ts";
-import { type GoPackage, goPackageOf, isGopath, organizationOf, packageOf } from "./packages.ts";
+import { type GoPackage, goPackagesOf, isGopath, organizationOf, packageOf } from "./packages.ts";
 import { fileRank } from "./source-path.ts";
 
 /** The JSON form of `hearth.v1.OwnCode`, which documents the fields. */
@@ -148,7 +148,7 @@ export function originsByGuess(
   const sourceAt = sourcesIn(tree, parse);
   const sources = wanted.map((i) => sourceAt(i, true));
   const { program } = guess;
-  const added = goPackageSources(sources).map((each) => goPackageOf(each, program.isGopath));
+  const added = goPackagesOf(goPackageSources(sources), program.isGopath);
   const goPackages = [...added, ...program.goPackages];
   const guessedOrigin = guesserOf(guess);
   return describe(sources, { ...guess, program: { ...program, goPackages } }).map((each) => ({
@@ -270,7 +270,7 @@ function programTraitsOf(sources: readonly Source[]): ProgramTraits {
     isGo: sources.some(({ name }) => name.package === "runtime" || name.package === "main"),
     hasShortPaths: !sources.some(({ name }) => FULL_PYTHON_PATH.test(name.file)),
     isGopath: inGopath,
-    goPackages: packages.map((each) => goPackageOf(each, inGopath)),
+    goPackages: goPackagesOf(packages, inGopath),
   };
 }
 

@@ -2,7 +2,7 @@
 import { ENTRY_POINTS } from "./application.ts";
 import { codePrefixesOf } from "./code-prefixes.ts";
 import type { FunctionName } from "./function-name.ts";
-import { gopathProjectOf, repositoryOf, withoutModuleVersion } from "./go-modules.ts";
+import { gopathProjectOf, repositoryOf, withoutMajorVersions, withoutModuleVersion } from "./go-modules.ts";
 import { knownOrigin, type Origin } from "./known-code.ts";
 import { installedPackageOf, stablePath } from "./source-path.ts";
 
@@ -54,18 +54,22 @@ export function isGopath(functions: readonly Located[]): boolean {
   );
 }
 
-/** Describes a whole Go package by one of its functions, because some have no real file. */
-export function goPackageOf({ name, file }: Located, inGopath: boolean): GoPackage {
-  const origin = knownOrigin(name, file) ?? "library";
-  if (origin === "library") return [name.package, origin, repositoryKey(name.package)];
-  if (origin !== "own") return [name.package, origin, ""];
-  // The module of an installed `main` is only in its file: `/go/pkg/mod/a.io/x@v1.0.0/main.go`.
-  const end = file.indexOf("@v");
-  if (end >= 0) return [name.package, origin, repositoryKey(file.slice(0, end).split("/pkg/mod/").at(-1)!)];
-  return [name.package, origin, inGopath ? gopathProjectOf(file) : ""];
+/** Describes whole Go packages by one function of each, because some have no real file. */
+export function goPackagesOf(functions: readonly Located[], inGopath: boolean): GoPackage[] {
+  return functions.map(({ name, file }): GoPackage => {
+    const origin = knownOrigin(name, file) ?? "library";
+    if (origin === "library") return [name.package, origin, repositoryOf(withoutModuleVersion(name.package))];
+    if (origin !== "own") return [name.package, origin, ""];
+    // After `go install`, only its folder tells to which module `main` belongs.
+    const folder = moduleFolderOf(file);
+    const sibling =
+      folder && functions.find((each) => each.name !== name && moduleFolderOf(each.file) === folder);
+    if (sibling) return [name.package, origin, repositoryOf(withoutModuleVersion(sibling.name.package))];
+    return [name.package, origin, inGopath ? gopathProjectOf(file) : ""];
+  });
 }
 
-/** Go's module cache writes a capital letter such as `X` as `!x`. */
-function repositoryKey(path: string): string {
-  return repositoryOf(withoutModuleVersion(path.replaceAll("!", "").toLowerCase()));
+/** Returns a file's module in Go's cache, which is the same for all versions, or else "". */
+function moduleFolderOf(file: string): string {
+  return withoutMajorVersions(/^[^@]*(?=@v)/u.exec(file)?.[0] ?? "");
 }

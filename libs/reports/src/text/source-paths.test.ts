@@ -40,6 +40,7 @@ it.each([
   ["/go/pkg/mod/github.com/!acme/shop/v2@v2.1.0/api/server.go", "", ["api/server.go"]],
   ["github.com/Acme/shop@v1.9.0/web/server.go", "", ["web/server.go"]],
   ["github.com/Acme/shop@v1.9.0/server.go", "", []],
+  ["/cache/acme.io/log@v0.1.0/log.go", "", ["log/log.go"]],
   ["acme.io/log@v0.1.0/log.go", "", ["log/log.go"]],
   ["rare.io/log@v0.1.0/log.go", "", ["vendor/rare.io/log/log.go"]],
   ["/usr/local/go/src/log/log.go", "", []],

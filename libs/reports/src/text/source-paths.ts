@@ -97,7 +97,7 @@ export async function findInCheckout(
     const isModule =
       goMod === undefined
         ? `/${folder}`.endsWith(`/${wanted.module}/`) || (folder === "" && path.includes("/"))
-        : withoutMajorVersion(declared) === withoutMajorVersion(wanted.module);
+        : `/${withoutMajorVersion(wanted.module)}`.endsWith(`/${withoutMajorVersion(declared)}`);
     if (isModule) found.push(path);
   }
   return found;

@@ -36,12 +36,12 @@ browserTest("frameworks are folded until the user unfolds them, also in a compar
   await push(server.url);
   for (const path of ["service?service=app", 'compare?service=app&a=version="1"&b=version="2"']) {
     const page = await ui.open(path, { server });
-    expect(await secondRow(page)).toMatch(/^com.acme.Cart.buy/u);
+    expect(await secondRow(page)).toMatch(/^java.lang.reflect.Method.invoke/u);
     await choose(page, "Unfold chains");
     expect(paramOf(page, "frames")).toBe("all");
     expect(await secondRow(page)).toMatch(/^org.web.Filter.step1,/u);
     await choose(page, "Fold chains");
-    expect(await secondRow(page)).toMatch(/^com.acme.Cart.buy/u);
+    expect(await secondRow(page)).toMatch(/^java.lang.reflect.Method.invoke/u);
   }
 });
 

@@ -8,7 +8,7 @@ import { type Clock, RecentMap, scaledLimit } from "@hearth/runtime";
 
 const CACHE_BYTES = 8 * 2 ** 20;
 const ENTRY_BYTES = 200;
-/** A service that has just started, or that runs other code now, is guessed anew after this time. */
+/** An older guess is renewed, since the service may have just started, or run other code now. */
 const MAX_AGE_MS = 60_000;
 
 interface Entry {

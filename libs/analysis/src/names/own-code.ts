@@ -27,7 +27,7 @@ export interface OwnCode {
 export interface OwnCodeHints {
   /** The name or path prefixes with which the tenant has marked functions as its own code. */
   readonly prefixes?: readonly string[] | undefined;
-  /** The result of {@link applicationOf} for the service. By default, the profile itself decides. */
+  /** The result of {@link applicationOf} for the service. Without it, the profile decides. */
   readonly application?: Application | undefined;
 }
 

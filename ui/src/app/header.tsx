@@ -25,7 +25,7 @@ const TABS = ["services", "functions", "compare", "file", "status"] as const;
 const SIDE_TIMES = ["afrom", "ato", "bfrom", "bto"];
 
 const Account = onDemand(async () => (await import("../account/account.tsx")).Account);
-const ShortcutList = onDemand(async () => (await import("./shortcut-list.tsx")).ShortcutList);
+const Help = onDemand(async () => (await import("./help.tsx")).Help);
 
 export function Header(): VNode {
   const { view, get } = useAddress();
@@ -59,7 +59,7 @@ export function Header(): VNode {
         {hasTime && <CopyLinkButton />}
         {session.value && <Account />}
       </div>
-      <ShortcutHelp />
+      <HelpButton />
       <IconButton
         icon="sun"
         label={`Switch to the ${useTheme() === "dark" ? "light" : "dark"} theme`}
@@ -130,7 +130,7 @@ function refresh(): void {
   invalidateQueries();
 }
 
-function ShortcutHelp(): VNode {
+function HelpButton(): VNode {
   const [isOpen, setOpen] = useState(false);
   useShortcut("?", () => setOpen(true));
   return (
@@ -138,12 +138,12 @@ function ShortcutHelp(): VNode {
       <IconButton
         class="button bare square hide-phone"
         icon="help"
-        label="Keyboard shortcuts"
+        label="Help"
         onClick={() => setOpen(true)}
       />
       {isOpen && (
-        <Dialog title="Keyboard shortcuts" onClose={() => setOpen(false)}>
-          <ShortcutList />
+        <Dialog title="Keyboard shortcuts and colors" onClose={() => setOpen(false)}>
+          <Help />
         </Dialog>
       )}
     </>

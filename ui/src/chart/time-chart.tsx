@@ -123,6 +123,7 @@ export function TimeChart({ chart, type, markers, window, periods, onSelect }: T
         <Tooltip at={cursor.at}>
           <b>{hoveredText}</b>
           {!isSelecting && <StepValues chart={chart} type={type} step={step} />}
+          {!selected && <p class="quiet">Click or drag to select a time</p>}
         </Tooltip>
       )}
     </div>

@@ -61,10 +61,9 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
   return (
     <section class="functions fill" aria-label="Functions">
       <div class="function-row list-head">
-        <span>Total, including calls</span>
+        <span title={caption}>Total, including calls</span>
         <ChoiceButtons parameter="sort" value={sort} labels={{ a: "A", b: "B", delta: "Change" }} />
       </div>
-      <p class="list-caption quiet">{caption}</p>
       {busy.note && !isOwnOnly && !get("find") && <IdleNote note={busy.note} />}
       <VirtualList
         rows={rows}

@@ -246,7 +246,7 @@ function FrameDetails(props: FrameDetailsProps): VNode {
       ))}
       <p>
         <OriginSwatch origin={origin} packageName={packageName} />{" "}
-        {[file || packageName, ORIGIN_NAMES[origin].long].filter(Boolean).join(" · ")}
+        {[file || packageName, ORIGIN_NAMES[origin]].filter(Boolean).join(" · ")}
       </p>
       <Numbers {...props} />
       {chain.length > 1 && <p class="quiet">Click to unfold {chain.length} frames</p>}

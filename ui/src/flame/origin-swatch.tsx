@@ -4,11 +4,11 @@ import type { VNode } from "preact";
 import { useTheme } from "../browser/preferences.ts";
 import { DARK, hexColor, LIGHT, originFill, type Palette } from "./colors.ts";
 
-export const ORIGIN_NAMES: Readonly<Record<Origin, { long: string; short: string }>> = {
-  own: { long: "Your code", short: "Yours" },
-  library: { long: "Libraries", short: "Libraries" },
-  standard: { long: "Standard library", short: "Standard" },
-  runtime: { long: "Runtime and kernel", short: "Runtime" },
+export const ORIGIN_NAMES: Readonly<Record<Origin, string>> = {
+  own: "Your code",
+  library: "Libraries",
+  standard: "Standard library",
+  runtime: "Runtime and kernel",
 };
 
 export function usePalette(): Palette {

@@ -32,15 +32,10 @@ import "./functions.css";
 
 const MEASURES = { own: "Your code", library: "Libraries", self: "Self", total: "Total" };
 const EXPLANATIONS = {
-  own: "Each function includes the libraries that it calls, but not your other functions.",
+  own: "Each function includes the libraries that it calls, but not your other functions. What runs outside your code, such as garbage collection, is listed under Self and Total.",
   library: LIBRARIES_EXPLANATION,
   self: "Each function counts alone, without the functions that it calls.",
   total: "Each function includes everything that it calls, so the rows overlap.",
-};
-
-const PRICE_FLAGS: Readonly<Record<string, string>> = {
-  cores: "-query-frontend.price-per-core-hour",
-  bytes: "-query-frontend.price-per-gb-hour",
 };
 
 interface Loaded extends TopFunctions {
@@ -81,13 +76,12 @@ export function FunctionsView(): VNode {
   return (
     <div class="page">
       <div class="page-head services-head">
-        <div>
-          <h1>{query.data?.totalAmount ? headlineOf(query.data) : "Functions"}</h1>
-          <p>{EXPLANATIONS[measure]}</p>
-        </div>
+        <h1 title="Amounts are summed over all instances. Times without profiles count as zero.">
+          {query.data?.totalAmount ? headlineOf(query.data) : "Functions"}
+        </h1>
         <SearchField label="Find a function" />
         <div class="seg" role="group" aria-label="What a function includes">
-          <ChoiceButtons parameter="list" value={measure} labels={MEASURES} />
+          <ChoiceButtons parameter="list" value={measure} labels={MEASURES} titles={EXPLANATIONS} />
         </div>
         <TypePicker
           value={typeId}
@@ -103,7 +97,7 @@ export function FunctionsView(): VNode {
 }
 
 function Functions({ top }: { readonly top: Loaded }): VNode {
-  const { functions: all = [], functionCount = 0, unit = "", search, measure } = top;
+  const { functions: all = [], functionCount = 0, search, measure } = top;
   // Stacks without own code are ranked too. They are shown only if there is nothing else.
   const own = all.filter(({ owner }) => owner === "own");
   const functions = measure === "own" && own.length > 0 ? own : all;
@@ -115,7 +109,6 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
   // With the measure `total`, rows overlap, and an idle worker loop's total includes the work that
   // it runs. The hidden rows then don't add up to the idle time, so the note gives no number.
   const note = measure === "total" ? "Idle frames are set aside, but included in totals." : busy.note;
-  const priceFlag = top.totalMonthlyCost === undefined && PRICE_FLAGS[unit];
   if (functions.length === 0)
     return top.totalAmount && search ? (
       <EmptyState title={`No function in this list matches “${search}”`}>
@@ -129,21 +122,11 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
     );
   return (
     <>
-      <p class="amounts-note quiet">
-        Amounts are summed over all instances, and averaged over the whole time range, including times without
-        profiles. {top.omitsEbpf && `${OMITTED_EBPF} `}
-        {priceFlag && (
-          <>
-            To see what each function costs per month, set <code>{priceFlag}</code> on the server.
-          </>
-        )}
-      </p>
       {busy.note && !search && <IdleNote note={note} />}
       <FunctionTable top={{ ...top, functions: visible }} />
       <p class="services-note">
+        {top.omitsEbpf && `${OMITTED_EBPF} `}
         {functionCount > all.length && "Search to see smaller functions. "}
-        {functions.length < all.length &&
-          "What runs outside your code, such as garbage collection, is listed under Self and Total."}
       </p>
     </>
   );
@@ -211,7 +194,7 @@ function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
                   </a>
                 </td>
                 <td class="num">
-                  <span class="amount" style={{ backgroundSize: `${(100 * amount) / largest}%` }}>
+                  <span class="amount" style={{ "--share": `${(100 * amount) / largest}%` }}>
                     {format(amount)}
                   </span>
                 </td>

@@ -72,11 +72,7 @@ export function FileListing(props: FileListingProps): VNode {
   const amount = (value = 0, className = "num"): VNode => (
     <td class={className}>
       {value > 0 && (
-        <span
-          class="amount"
-          title={format?.(value)}
-          style={{ backgroundSize: `${(100 * value) / largest}%` }}
-        >
+        <span class="amount" title={format?.(value)} style={{ "--share": `${(100 * value) / largest}%` }}>
           {formatShare(value / profileTotal)}
         </span>
       )}

@@ -11,15 +11,13 @@ import { setParams } from "../address/router.ts";
 import { analysisService, createClient } from "../api/client.ts";
 import { may } from "../api/config.ts";
 import { invalidateQueries, useQuery } from "../api/use-query.ts";
-import { useStore } from "../browser/store.ts";
 import { FormError } from "../controls/form.tsx";
 import { MenuButton, MenuItem, useCloseMenu } from "../controls/menu.tsx";
 import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { analysisFields, type Selection } from "../selection/selection.ts";
 import { causesIn, type EvaluatedEvent, type Version } from "./callees.ts";
 import { FileListing } from "./file-listing.tsx";
-import { isOnGitHub } from "./github.tsx";
-import { FolderButton, sourceFolder } from "./source-folder.tsx";
+import { FolderButton } from "./source-folder.tsx";
 import { PLACEHOLDERS, templateProblem, type LinkSettings } from "./source-links.ts";
 
 import "./lines.css";
@@ -174,7 +172,6 @@ function Notes({
   readonly functionName: string;
   readonly version: Version;
 }): VNode {
-  const folder = useStore(sourceFolder);
   const hasLines = version.lines?.some(({ line }) => line);
   return (
     <>
@@ -183,13 +180,6 @@ function Notes({
         <p class="lines-note">
           By default, Node.js reports only the line on which a function starts, so that line has the cost of
           the whole function. Its calls show where the cost goes.
-        </p>
-      )}
-      {hasLines && !folder && !isOnGitHub(version) && (
-        <p class="lines-note">
-          To see the source here, open its folder. Your browser may call that an upload, but the files stay on
-          your machine. Or add the labels <code>service_repository</code> (a GitHub URL) and{" "}
-          <code>service_git_ref</code> (the commit) in your SDK.
         </p>
       )}
     </>

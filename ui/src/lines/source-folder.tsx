@@ -40,7 +40,11 @@ export function FolderButton(): VNode {
   };
   return (
     <>
-      <button class="button" onClick={() => (folder ? sourceFolder.set(undefined) : input.current?.click())}>
+      <button
+        class="button"
+        title="Shows the source beside the numbers. Your browser may call that an upload, but the files stay on your machine."
+        onClick={() => (folder ? sourceFolder.set(undefined) : input.current?.click())}
+      >
         <span class="cut">{folder ? `Close folder ${folder.name}` : "Open source folder"}</span>
       </button>
       {!folder && <input ref={input} type="file" hidden {...{ webkitdirectory: true }} onChange={onChange} />}

@@ -13,7 +13,7 @@ import { SendInstructions } from "./send-instructions.tsx";
 
 import "./first-profile.css";
 
-const POLL_MS = 1000;
+const POLL_MS = 1500;
 const ANIMATION_MS = 1400;
 
 const WIDTH = 1440;

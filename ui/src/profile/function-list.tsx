@@ -52,22 +52,24 @@ export function FunctionList(props: FunctionListProps): VNode {
             parameter="list"
             value={list}
             labels={{ calls: "Your code", libraries: "Libraries", all: "All functions" }}
+            titles={{
+              calls: `Your code uses ${formatShare(selfByOwner.own / total)} itself, and ${own.text} with its calls. A function has a row for itself, and one for each library function that it calls.`,
+              libraries: LIBRARIES_EXPLANATION,
+            }}
           />
         </span>
         {list === "calls" || list === "libraries" ? (
           <span>Share</span>
         ) : (
-          <ChoiceButtons parameter="sort" value={sort} labels={{ self: "Self", total: "Total" }} />
+          <ChoiceButtons
+            parameter="sort"
+            value={sort}
+            labels={{ self: "Self", total: "Total" }}
+            titles={{ self: "The function alone", total: "The function and its calls" }}
+          />
         )}
       </div>
-      <p class="list-caption quiet">
-        {list === "calls"
-          ? `Your code uses ${formatShare(selfByOwner.own / total)} itself, and ${own.text} with its calls. A function has a row for itself, and one for each library function that it calls.`
-          : list === "libraries"
-            ? LIBRARIES_EXPLANATION
-            : "Self is the function alone. Total includes its calls."}
-        {versionCount > 1 && <b> Covers {versionCount} versions together.</b>}
-      </p>
+      {versionCount > 1 && <p class="list-caption quiet">Covers {versionCount} versions together.</p>}
       {busy.note && !isSearch && <IdleNote note={busy.note} />}
       {list === "calls" ? (
         <Calls {...props} />
@@ -188,11 +190,7 @@ function Amount({
   format: Format;
 }): VNode {
   return (
-    <span
-      class="amount"
-      title={format(value)}
-      style={{ backgroundSize: `${(100 * value) / (largest || 1)}%` }}
-    >
+    <span class="amount" title={format(value)} style={{ "--share": `${(100 * value) / (largest || 1)}%` }}>
       {label && <span class="sr">{label} </span>}
       {formatShare(value / total)}
     </span>

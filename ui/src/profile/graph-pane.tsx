@@ -180,8 +180,7 @@ function CallersAndCallees({ functionName, ...props }: FunctionProps): VNode {
   return (
     <>
       <p ref={head} class="function-note quiet">
-        {callersTree && `${summaryOf(callersTree, props)} · `}Callers are above the outlined row, callees
-        below
+        {callersTree && summaryOf(callersTree, props)}
       </p>
       <Pane class="fill" query={query}>
         {({ callers, callees }) =>

@@ -12,13 +12,16 @@ export interface ChoiceButtonsProps {
   readonly value: string;
   /** The label for each value of the parameter. */
   readonly labels: Readonly<Record<string, string>>;
+  /** The tooltips, by value. */
+  readonly titles?: Readonly<Record<string, string>>;
 }
 
 /** Buttons that each set a URL parameter to one value, without adding to the history. */
-export function ChoiceButtons({ parameter, value, labels }: ChoiceButtonsProps): VNode[] {
+export function ChoiceButtons({ parameter, value, labels, titles }: ChoiceButtonsProps): VNode[] {
   return Object.entries(labels).map(([choice, label]) => (
     <button
       key={choice}
+      title={titles?.[choice]}
       aria-pressed={choice === value}
       onClick={() => setParams({ [parameter]: choice }, { replace: true })}
     >

@@ -56,7 +56,7 @@ export interface ProfilePanelProps {
   readonly causes?: readonly string[] | undefined;
 }
 
-/** Shows one profile as a flame graph and a function list, with a search and a legend. */
+/** Shows one profile as a flame graph and a function list, with a search. */
 export function ProfilePanel({ source, hasLabelsTab, ...rest }: ProfilePanelProps): VNode {
   const query = useAnalysis(source);
   const isPhone = useIsPhone();
@@ -113,7 +113,7 @@ function Profile(props: ProfileProps): VNode {
         {search.data?.matched === 0 && search.data.estimate ? (
           <EstimateCaveat estimate={search.data.estimate} />
         ) : (
-          <OriginLegend {...analysis} />
+          <OwnCodeButton {...analysis} />
         )}
         <div class="seg hide-phone">
           {PANES.map(({ value, label, icon }) => (
@@ -148,44 +148,33 @@ function Profile(props: ProfileProps): VNode {
   );
 }
 
-/** Shows the color and share of the self values for own code, libraries and the other origins. */
-function OriginLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode {
+/** Shows the share of own code. Its tooltip has those of libraries and the other origins. */
+function OwnCodeButton({ result, tree }: Analysis<ProfileAnalysis>): VNode {
   const [isEditing, setEditing] = useState(false);
-  const origins = (Object.keys(ORIGIN_NAMES) as Origin[]).filter(
-    (origin) => origin === "own" || result.selfByOwner[origin] > 0,
-  );
+  const shareOf = (value: number): string => formatShare(value / result.total);
   const guess = summarizePrefixes(result.ownCode.inferredPrefixes);
   const truncated = truncatedWeight(tree, ROOT);
+  const details = [
+    "Self, without calls:",
+    ...(Object.keys(ORIGIN_NAMES) as Origin[])
+      .filter((origin) => result.selfByOwner[origin] > 0)
+      .map((origin) => `${ORIGIN_NAMES[origin]} ${shareOf(result.selfByOwner[origin])}`),
+    truncated > 0 && `Left out of the graph until you zoom in: ${shareOf(truncated)}`,
+    guess && `Your code seems to be ${guess}`,
+    may("edit") && "Click to choose which code is yours.",
+  ];
   return (
     <div class="owners grow">
       <button
-        title={may("edit") ? "Choose which code is yours" : undefined}
+        class="button bare"
+        title={details.filter(Boolean).join("\n")}
         disabled={!may("edit")}
         aria-haspopup="dialog"
         onPointerEnter={OwnCodeDialog.preload}
         onClick={() => setEditing(true)}
       >
-        <span
-          class="quiet hide-medium"
-          title="Self is what a function uses itself, without the functions that it calls"
-        >
-          Self
-        </span>
-        {origins.map((origin) => (
-          <span key={origin}>
-            <OriginSwatch origin={origin} />
-            <span class="hide-medium">{ORIGIN_NAMES[origin].long}</span>
-            <span class="owner-short">{ORIGIN_NAMES[origin].short}</span>{" "}
-            <b>{formatShare(result.selfByOwner[origin] / result.total)}</b>
-            {origin === "own" && guess !== "" && <span class="own-guess quiet cut hide-medium">{guess}</span>}
-          </span>
-        ))}
-        {truncated > 0 && (
-          <span title="Small frames are left out of the graph until you zoom in. All numbers include them.">
-            <i class="swatch hatched" />
-            Left out <b>{formatShare(truncated / result.total)}</b>
-          </span>
-        )}
+        <OriginSwatch origin="own" />
+        {ORIGIN_NAMES.own} <b>{shareOf(result.selfByOwner.own)}</b>
       </button>
       {isEditing && <OwnCodeDialog result={result} onClose={() => setEditing(false)} />}
     </div>

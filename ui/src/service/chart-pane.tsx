@@ -41,11 +41,7 @@ export function ChartPane({ service }: ServiceProps): VNode {
       <div class="chart-head">
         <Headline service={service} />
         <div>
-          {window ? (
-            <WindowActions service={service} window={window} />
-          ) : (
-            <span class="quiet hide-medium">Click or drag over a peak to explain it</span>
-          )}
+          {window && <WindowActions service={service} window={window} />}
           {!get("fn") && (
             <button
               class="button bare toggle"

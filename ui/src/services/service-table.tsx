@@ -13,7 +13,7 @@ import {
   unmentionedRelease,
 } from "@hearth/reports/text/events";
 import { shortServiceName } from "@hearth/reports/text/names";
-import { formatChange, formatSigned, plural } from "@hearth/reports/text/numbers";
+import { formatChange, formatSigned } from "@hearth/reports/text/numbers";
 import { isEquivalentType, profileType, typeParam } from "@hearth/reports/text/profile-types";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 import { describeActivity, formatDuration, formatTime } from "@hearth/reports/text/times";
@@ -23,23 +23,14 @@ import { useState } from "preact/hooks";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { useIsPhone } from "../browser/layout.ts";
-import { Store, useStore } from "../browser/store.ts";
 import { LineLink, Sentence } from "../changes/finding-text.tsx";
 import { Sparkline } from "../chart/sparkline.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import { MIN_CHANGE, type LoadedOverview, type ServiceRow } from "./overview.ts";
-import { canCompare, groupTypes, heatOf, matchesSearch, serviceLink, sortRows } from "./service-rows.ts";
+import { canCompare, groupTypes, heatOf, serviceLink } from "./service-rows.ts";
 
 /** More rows would make typing in the search field sluggish. */
 const INITIAL_ROWS = 100;
-
-/**
- * Services with a smaller share would be too narrow in {@link ShareBar}, so it draws them as one.
- */
-const MIN_SHARE = 0.004;
-
-/** The service whose table row is under the pointer. */
-const hoveredService = new Store("");
 
 interface RowProps {
   readonly overview: LoadedOverview;
@@ -64,8 +55,8 @@ export function ServiceTable({
         <thead>
           <tr>
             <SortHeader order="name" label="Service" />
-            <th class="column-trend cut">
-              Trend<span class="hide-phone">{canCompare(rows) && ` (previous ${period} in gray)`}</span>
+            <th class="column-trend" title={canCompare(rows) ? `Gray is the previous ${period}` : undefined}>
+              Trend
             </th>
             <SortHeader order="level" label={type.isGauge ? "Per instance" : type.levelUnit || "Rate"} />
             <SortHeader order="delta" label={isPhone ? "Change" : `Mean vs. previous ${period}`} />
@@ -73,7 +64,7 @@ export function ServiceTable({
             <th class="column-types hide-medium">Profiles</th>
           </tr>
         </thead>
-        <tbody onPointerLeave={() => hoveredService.set("")}>
+        <tbody>
           {rows.slice(0, maxRows).map((row) => (
             <Row key={row.serviceName} overview={overview} row={row} spanMs={spanMs} />
           ))}
@@ -87,65 +78,6 @@ export function ServiceTable({
         </p>
       )}
     </>
-  );
-}
-
-/**
- * Draws one bar in which each service's width is its share of the total. The bar is hidden from
- * keyboards and screen readers, because the table has the same numbers and links.
- */
-export function ShareBar({
-  overview: { rows, type },
-  search,
-}: {
-  readonly overview: LoadedOverview;
-  readonly search: string;
-}): VNode {
-  const hovered = useStore(hoveredService);
-  const total = rows.reduce((sum, row) => sum + row.level, 0);
-  const { wide = [], narrow = [] } = Object.groupBy(
-    sortRows(rows, "level").filter(({ level }) => level > 0),
-    (row) => (row.level / total < MIN_SHARE ? "narrow" : "wide"),
-  );
-  return (
-    <div aria-hidden="true">
-      <div class="share-bar">
-        {wide.map((row) => (
-          <div
-            key={row.serviceName}
-            class={row.serviceName === hovered ? "hovered" : undefined}
-            title={`${row.serviceName}: ${type.formatLevel(row.level)}`}
-            style={{ width: `${(row.level / total) * 100}%`, background: heatColor(heatOf(row)) }}
-            data-dimmed={!matchesSearch(row, search) || undefined}
-            onClick={() => navigate(serviceLink(row))}
-          >
-            <b>{shortServiceName(row.serviceName)}</b>
-            <small>
-              {type.formatShortLevel(row.level)}
-              {heatOf(row) !== 0 && row.events.every((event) => event.type === "spike") && (
-                <span>{formatChange(row.periodChange ?? 0)}</span>
-              )}
-            </small>
-          </div>
-        ))}
-        {narrow.length > 0 && (
-          <div class="grow">
-            <small>{plural(narrow.length, "small service")}</small>
-          </div>
-        )}
-      </div>
-      <div class="share-legend">
-        {canCompare(rows) && (
-          <>
-            Less than before
-            <i style={{ background: `linear-gradient(90deg, ${[-1, 0, 1].map(heatColor).join()})` }} />
-            More than before
-            <span class="hide-phone">·</span>
-          </>
-        )}
-        <span class="hide-phone">Width shows each service’s share</span>
-      </div>
-    </div>
   );
 }
 
@@ -179,11 +111,10 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
       : undefined;
   const hasTrend = [...row.points, ...row.previousPoints].some((level) => level !== NO_PROFILES);
   const open = ({ target }: Event): void => {
-    hoveredService.set("");
     if (!(target as Element).closest("a")) navigate(link);
   };
   return (
-    <tr onClick={open} onPointerEnter={() => hoveredService.set(row.serviceName)}>
+    <tr onClick={open}>
       <td class="column-name">
         <a class="cut" href={link} title={row.serviceName}>
           {shortServiceName(serviceName)}
@@ -336,10 +267,4 @@ function ReleaseSummary({
 
 function withGaps(points: readonly number[]): number[] {
   return points.map((level) => (level === NO_PROFILES ? NaN : level));
-}
-
-/** @param heat - from -1 (the usage fell) to 1 (it rose). See `heatOf`. */
-function heatColor(heat: number): string {
-  const percent = heat === 0 ? 0 : 10 + 90 * Math.abs(heat);
-  return `color-mix(in oklab, var(${heat > 0 ? "--hottest" : "--coldest"}) ${percent}%, var(--bar))`;
 }

@@ -24,7 +24,12 @@ const FirstProfile = onDemand(async () => (await import("../onboarding/first-pro
 const Services = onDemand(async () => (await import("./services.tsx")).Services);
 
 export function ServicesView(): VNode {
-  return useProfileStats()?.hasProfiles === false ? <FirstProfile /> : <ServiceList />;
+  return (
+    <>
+      {useProfileStats()?.hasProfiles === false ? <FirstProfile /> : <ServiceList />}
+      <ArrivalsStrip />
+    </>
+  );
 }
 
 function ServiceList(): VNode {
@@ -48,7 +53,6 @@ function ServiceList(): VNode {
       <Pane class="page" query={query}>
         {(overview) => <Services overview={overview} events={all.data?.events} status={status} />}
       </Pane>
-      <ArrivalsStrip />
     </>
   );
 }

@@ -22,7 +22,7 @@ import {
   summarizeRegressions,
   withAllEvents,
 } from "./service-rows.ts";
-import { ServiceTable, ShareBar } from "./service-table.tsx";
+import { ServiceTable } from "./service-table.tsx";
 
 const SpanSearch = onDemand(async () => (await import("../samples/span-search.tsx")).SpanSearch);
 const RangeSuggestions = onDemand(
@@ -65,7 +65,6 @@ export function Services({ overview, events, status }: ServicesProps): VNode {
         />
         <ServicesExport overview={overview} rows={rows} />
       </div>
-      {isActive && !span && <ShareBar overview={overview} search={search} />}
       {rows.length > 0 && <ServiceTable overview={overview} rows={rows} />}
       {span && <SpanSearch id={span} />}
       {!best && !span && (

@@ -106,9 +106,12 @@ export function removeFilter(filters: readonly Filter[], filter: Filter): Filter
   return filters.filter((other) => !isSame(other, filter));
 }
 
-/** Returns whether a label is worth offering as a filter within one service. */
+/**
+ * Returns whether a label is worth showing within one service. The labels `otel.scope.*` and those
+ * of a spy describe the profiler, and not the program.
+ */
 export function isUserLabel(name: string): boolean {
-  return !name.startsWith("__") && name !== "service_name" && !SPY_LABELS.includes(name);
+  return !/^(?:__|otel[._]scope[._])/u.test(name) && name !== "service_name" && !SPY_LABELS.includes(name);
 }
 
 function isSame(a: Filter, b: Filter): boolean {

@@ -1,4 +1,7 @@
+import type { Origin } from "@hearth/analysis";
 import type { VNode } from "preact";
+
+import { ORIGIN_NAMES, OriginSwatch } from "../flame/origin-swatch.tsx";
 
 const SHORTCUTS = {
   Page: {
@@ -13,7 +16,7 @@ const SHORTCUTS = {
     "← → ↑ ↓": "Move between frames",
     Enter: "Zoom in on the frame",
     Esc: "Zoom out",
-    s: "Show callers and callees",
+    s: "Show callers above it and callees below",
     c: "Copy the function name",
   },
   Chart: {
@@ -24,7 +27,7 @@ const SHORTCUTS = {
   },
 };
 
-export function ShortcutList(): VNode {
+export function Help(): VNode {
   return (
     <>
       {Object.entries(SHORTCUTS).map(([group, shortcuts]) => (
@@ -44,6 +47,17 @@ export function ShortcutList(): VNode {
           </dl>
         </section>
       ))}
+      <section>
+        <h3>Colors of frames</h3>
+        {(Object.keys(ORIGIN_NAMES) as Origin[]).map((origin) => (
+          <p key={origin}>
+            <OriginSwatch origin={origin} /> {ORIGIN_NAMES[origin]}
+          </p>
+        ))}
+        <p>
+          In a comparison, <b class="more">orange</b> is more in B, and <b class="less">blue</b> is less.
+        </p>
+      </section>
     </>
   );
 }

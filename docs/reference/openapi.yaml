@@ -5986,6 +5986,9 @@ components:
           type: integer
           minimum: 0
           description: The number of values to return per label, at most 10,000. 0 selects 100.
+        includePoints:
+          type: boolean
+          description: Fills in the `points` of each profile type.
     hearth.v1.GetLabelTotalsResponse:
       type: object
       properties:
@@ -6954,6 +6957,17 @@ components:
           type: number
           format: double
           description: The usual time between two profiles of one series.
+        firstMs:
+          type: number
+          format: double
+          description: The time of the first profile in the range.
+        points:
+          type: array
+          items:
+            type: number
+            format: double
+          description: The levels in at most 60 equal steps of the range, for a small chart. A step is -1 if
+            it has no profiles, or if some instances may be missing from it.
     hearth.v1.QueryProgress:
       type: object
       description: "The response of `GET /api/v1/query-progress?id=ID`, for a running query of the same

@@ -18,6 +18,14 @@ function dominantColor(page: Page): Promise<string> {
   });
 }
 
+browserTest("the charts of A and B share one scale", async (ui) => {
+  const page = await ui.open('compare?service=checkout&a=region="ap-south-1"&b=region!="ap-south-1"');
+  const ticksOf = (side: string): Promise<string[]> =>
+    page.locator(`.side.${side} .chart-gridline`).allTextContents();
+  expect(await ticksOf("b")).not.toEqual([]);
+  expect(await ticksOf("a")).toEqual(await ticksOf("b"));
+});
+
 browserTest("the slow call is the first row, and swapping mirrors numbers and colors", async (ui) => {
   const page = await ui.open("compare?service=checkout");
   expect([paramOf(page, "a"), paramOf(page, "b")]).toEqual([

@@ -46,7 +46,7 @@ browserTest("a file can be dropped on any view, and its format can be chosen", a
   await saveScreenshot(page, "file-rejected");
   await choose(page, "Read as");
   await choose(page, "Stacks without counts");
-  expect(await page.locator(".owners").innerText()).toMatch(
-    /Your code\s+50.0%\s+main\.\s+Standard library\s+50.0%/u,
+  expect(await page.getAttribute(".owners > button", "title")).toMatch(
+    /Your code\s+50.0%\s+Standard library\s+50.0%\s+Your code seems to be main\./u,
   );
 });

@@ -77,7 +77,7 @@ browserTest("a search counts each stack once, and a team can say which code is t
 
 browserTest("a truncated graph loads the frames below its focus", async (ui) => {
   const page = await ui.open("service?service=checkout&nodes=12");
-  expect(await page.locator(".owners").innerText()).toContain("Left out");
+  expect(await page.getAttribute(".owners > button", "title")).toContain("Left out");
   await saveScreenshot(page, "flame-truncated");
   await page.goto(`${page.url()}&focus=~shop/checkout/internal/promo.(*Rule).Matches`);
   await settle(page);

@@ -132,7 +132,6 @@ for (const size of ["wide", "medium", "phone"] as const)
     const page = await ui.open("", { size, theme: size === "medium" ? "dark" : "light" });
     await choose(page, "Functions");
     expect(await page.innerText("h1")).toMatch(/[\d.]+ cores on average over the whole range$/u);
-    expect(await page.innerText(".amounts-note")).toContain("price-per-core-hour");
     expect(await problemsOf(page)).toEqual([]);
     await saveScreenshot(page, `functions-${size}`);
     await page.getByRole("textbox").fill("(*rule).matches");
@@ -150,7 +149,6 @@ browserTest("with a price, functions show what they cost", async (ui) => {
   expect((await page.innerText("tbody tr")).replaceAll(/\s+/gu, " ")).toBe(
     "work 2.00 cores 100% 73.00 USD a, b",
   );
-  expect(await page.innerText(".amounts-note")).not.toContain("price-per");
 });
 
 browserTest("a click on the chart leads to the single profiles behind that point", async (ui) => {

@@ -59,7 +59,7 @@ browserTest("a row of the list leads to the costly line, and a call to its own l
   await page.getByRole("button", { name: /Matches calls regexp\.MustCompile/u }).click({ button: "right" });
   await choose(page, "Lines");
   expect((await costlyRows(page)).join("\n")).toMatch(/rule\.go:132 calls regexp\.MustCompile/u);
-  expect(await page.innerText(".lines-note")).toContain("service_repository");
+  await page.getByRole("button", { name: "Open source folder" }).waitFor();
   await choose(page, "regexp.MustCompile");
   expect([paramOf(page, "fn"), await page.innerText(".listing thead")]).toEqual([
     "regexp.MustCompile",

@@ -49,9 +49,10 @@ browserTest("the guess of own code is shown, and each correction keeps the rest 
   const server = await ui.startServer();
   await push(server.url);
   const page = await ui.open("service?service=app", { server });
-  expect(await legend(page)).toMatch(/Your code\s+40.0%\s+com.acme./u);
+  expect(await legend(page)).toMatch(/Your code\s+40.0%/u);
+  expect(await page.getAttribute(".owners > button", "title")).toContain("seems to be com.acme.");
   expect(await page.locator(".function-rows").innerText()).not.toContain("Filter");
-  expect(await page.locator(".list-caption").innerText()).toContain(
+  expect(await page.getAttribute(".list-tabs > button", "title")).toContain(
     "uses 40.0% itself, and 80.0% with its calls",
   );
 

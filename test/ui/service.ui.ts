@@ -1,6 +1,6 @@
 import { expect } from "@jest/globals";
 import { fixtureFile, FIXTURES } from "@hearth/elf/testing";
-import type { Page } from "playwright-core";
+import type { Locator, Page } from "playwright-core";
 
 import { pushNative } from "../support/native-binaries.ts";
 import {
@@ -12,6 +12,7 @@ import {
   settle,
 } from "./harness/index.ts";
 import { choose, paramOf, press } from "./page-actions.ts";
+import { pushSmallServices } from "./small-services.ts";
 
 const CHECKOUT = "service?service=checkout";
 
@@ -70,11 +71,11 @@ browserTest("the keyboard selects a window, which Compare keeps", async (ui) => 
   expect(await page.getByTitle("Time range of A").innerText()).toContain("16:20 to 16:42");
 });
 
-browserTest("the live heap has one figure, however the chart is split", async (ui) => {
+browserTest("the live heap has one figure in the list, the headline and its small chart", async (ui) => {
   const page = await ui.open("?type=memory:inuse_space:bytes:space:bytes&find=checkout");
   const figure = await page.innerText("td.column-level");
   await choose(page, "checkout");
-  await choose(page, "Split the chart by pod");
+  expect(await page.innerText(".type-charts [aria-current=true] small")).toBe(figure);
   expect(await page.innerText(".chart-head")).toContain(`${figure}\nper instance`);
   await page.getByRole("slider").hover();
   await saveScreenshot(page, "service-heap");
@@ -82,10 +83,78 @@ browserTest("the live heap has one figure, however the chart is split", async (u
 
 browserTest("the numbers of functions are called Self and Total, which are explained", async (ui) => {
   const page = await ui.open(CHECKOUT);
-  expect(await page.innerText(".owners")).toMatch(/^Self/u);
-  expect(await page.innerText(".functions")).toMatch(/Share.*A function has a row for itself/su);
   await choose(page, "All functions");
-  expect(await page.innerText(".functions")).toMatch(/Self is .* Total includes/u);
+  expect(await page.getByTitle("The function alone").innerText()).toBe("Self");
+  expect(await page.getByTitle("The function and its calls").innerText()).toBe("Total");
+});
+
+browserTest("each type has a small chart that selects it, beside the flame graph", async (ui) => {
+  const page = await ui.open("service?service=cart", { context: { viewport: { width: 1366, height: 800 } } });
+  expect((await page.locator(".flame").boundingBox())!.y).toBeLessThan(340);
+  const types = page.getByRole("navigation", { name: "Profile types" });
+  const tops = await topsOf(types);
+  expect(tops.length).toBeGreaterThan(2);
+  expect(Math.max(...tops)).toBeLessThan(10);
+  await types.getByRole("link", { name: /^Live heap/u }).click();
+  expect(paramOf(page, "type")).toContain("inuse_space");
+});
+
+browserTest("the values of a label share a scale, and the highest peak of many is shown", async (ui) => {
+  const server = await ui.startServer();
+  const push = async (pod: number, minute: number, cost: number): Promise<void> => {
+    const from = NOW_UNIX_MS / 1000 - 60 * minute;
+    const query = `name=app{pod=pod-${pod}}&from=${from}&until=${from + 60}`;
+    expect((await fetch(`${server.url}/ingest?${query}`, { method: "POST", body: `main ${cost}` })).ok).toBe(
+      true,
+    );
+  };
+  // Pod 0 has the highest peak, but twenty others use more in total.
+  const costOf = (pod: number, minute: number): number =>
+    pod === 0 ? (minute === 4 ? 3000 : 10) : pod <= 20 ? 1500 : 100;
+  for (const minute of [5, 4, 3])
+    await Promise.all(Array.from({ length: 120 }, (_, pod) => push(pod, minute, costOf(pod, minute))));
+  const page = await ui.open("service?service=app", { server });
+  const labels = page.getByRole("region", { name: "Labels" });
+  expect(await topsOf(labels)).toEqual([55, 55, 55, 55, 55, 9]);
+  await choose(page, /^pod-0 /u);
+  expect(paramOf(page, "q")).toBe('pod="pod-0"');
+});
+
+browserTest("the charts of labels wait for the flame graph, and for their tab on a phone", async (ui) => {
+  const chartsByRegion = (page: Page): number =>
+    requestsOf(page).filter((request) => request.postData()?.includes('"groupBy":["region"]')).length;
+  const page = await ui.open("service?service=cart", { size: "phone", willRoute: true });
+  expect(chartsByRegion(page)).toBe(0);
+  await choose(page, "Labels");
+  await page.getByRole("heading", { name: "region" }).scrollIntoViewIfNeeded();
+  await settle(page);
+  expect(chartsByRegion(page)).toBe(1);
+
+  const release = Promise.withResolvers<void>();
+  await page.route("**/AnalyzeProfile", (route) => release.promise.then(() => route.continue()));
+  await Promise.all([
+    page.waitForResponse("**/SelectSeries"),
+    page.getByRole("button", { name: /^eu-west-1/u }).click(),
+  ]);
+  expect(chartsByRegion(page)).toBe(1);
+  release.resolve();
+  await settle(page);
+  expect(chartsByRegion(page)).toBe(2);
+});
+
+browserTest("the default range fits the profiles of the service, and a chosen one stays", async (ui) => {
+  const server = await ui.startServer();
+  await pushSmallServices(server.url, [{ name: "old" }, { name: "young", fromMinute: 7 }]);
+  const page = await ui.open("service?service=young", { server });
+  expect(await page.innerText("header")).toContain("Last 23 minutes");
+  expect(await page.locator(".chart-gap span").count()).toBe(0);
+  expect(await page.innerText(".labels")).not.toContain("otel.scope");
+  await choose(page, "Services");
+  expect(await page.innerText("header")).toContain("Last hour");
+
+  await page.goto("service?service=young&from=now-3h");
+  await settle(page);
+  expect(await page.innerText(".chart-gap")).toBe("No profiles");
 });
 
 browserTest("a syntax error is marked, and filters that exclude everything can be removed", async (ui) => {
@@ -120,7 +189,7 @@ browserTest("the old chart stays while loading, and a newer query aborts the old
   await page.route("**/SelectSeries", () => undefined);
   await Promise.all([
     page.waitForRequest("**/SelectSeries"),
-    page.getByLabel("Split the chart by pod").click(),
+    page.getByRole("button", { name: /^eu-west-1/u }).click(),
   ]);
   expect(await page.locator("[aria-busy=true] .chart-line").count()).toBe(2);
   const [aborted] = await Promise.all([page.waitForEvent("requestfailed"), page.goBack()]);
@@ -169,6 +238,13 @@ browserTest("a debug file that is dropped on the page names the frames of its bi
   await saveScreenshot(page, "binaries");
   expect(await page.innerText(".profile-panel")).toContain("scramble");
 });
+
+/** Returns how far below its upper edge each small chart has its highest point, in percent. */
+function topsOf(parent: Locator): Promise<number[]> {
+  return parent
+    .locator(".spark > :last-child")
+    .evaluateAll((lines: SVGPathElement[]) => lines.map((line) => Math.round(line.getBBox().y)));
+}
 
 async function panesOf(page: Page): Promise<string[]> {
   await settle(page);

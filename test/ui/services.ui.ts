@@ -94,12 +94,14 @@ browserTest("an empty server shows its first profile without a reload", async (u
   const server = await ui.startServer();
   const page = await ui.open("", { server });
   expect(await page.innerText("pre")).toContain(`${server.url}/ingest`);
+  await page.getByText("No new profiles have arrived yet").waitFor();
   expect(await accessibilityFindings(page)).toEqual([]);
 
   await pushOneCore(server.url, "unknown_service");
+  await page.locator(".arrivals").waitFor({ state: "detached" });
   await page.getByRole("heading", { name: "1 service uses" }).waitFor();
   await settle(page);
-  expect(await page.innerText("header")).toContain("Last 15 minutes");
+  expect(await page.innerText("header")).toContain("Last minute");
   expect(await page.innerText("main")).toContain("OTEL_SERVICE_NAME");
   await saveScreenshot(page, "services-first-profile");
   await choose(page, "unknown_service");
@@ -107,12 +109,15 @@ browserTest("an empty server shows its first profile without a reload", async (u
   await saveScreenshot(page, "service-first-profile");
 });
 
-browserTest("the bar labels a service that ran briefly with its mean over the whole period", async (ui) => {
+browserTest("a service that ran briefly is listed with its mean over the whole period", async (ui) => {
   const server = await ui.startServer();
   await pushSmallServices(server.url, [{ name: "steady" }, { name: "brief", fromMinute: 15 }]);
   const page = await ui.open("", { server });
   expect(await page.innerText("main")).toContain("2 services use 1.25 cores");
-  expect(await page.locator(".share-bar small").allInnerTexts()).toEqual(["1.00", "0.25"]);
+  expect(await page.locator("td.column-level").allInnerTexts()).toEqual([
+    "1.00",
+    expect.stringMatching(/^0\.25/u),
+  ]);
 });
 
 browserTest("500 services and a hostile name fit on the page", async (ui) => {
@@ -158,11 +163,6 @@ browserTest("a hot pod is named, and its sentence selects that pod and time", as
   expect(paramOf(page, "q")).toMatch(/^pod="gateway-/u);
   expect(paramOf(page, "window")).toMatch(/^\d+-\d+$/u);
   expect(await page.innerText(".peak-notice")).toMatch(/CPU rose .*Call path.*Verify/su);
-
-  await page.goto("service?service=gateway&by=pod");
-  await settle(page);
-  expect(await page.locator(".chart .chart-line").count()).toBe(6);
-  expect(await page.locator(".chart .chart-area").count()).toBe(0);
 });
 
 browserTest("a scheduled job is named, but is no event", async (ui) => {

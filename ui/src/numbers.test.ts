@@ -16,7 +16,7 @@ import { CPU_TYPE_ID, fallbackType, profileType } from "@hearth/reports/text/pro
 import { scalingOf } from "@hearth/reports/text/comparison";
 
 import { linePath } from "./chart/paths.ts";
-import { blankPartialEnds, dropIncompleteSteps, limitSeries, limitVersions, stack } from "./chart/series.ts";
+import { blankPartialEnds, dropIncompleteSteps, limitVersions, stack } from "./chart/series.ts";
 import { blend } from "./flame/colors.ts";
 
 const CPU = profileType(CPU_TYPE_ID);
@@ -60,22 +60,9 @@ describe("charts", () => {
       { name: "2.10", levels: [NaN, NaN, 4] },
       { name: "2.9", levels: [3, NaN, 1] },
     ];
-    const layers = stack({ grid, overall, series: limitSeries(parts, overall, false) });
+    const layers = stack({ grid, overall, series: limitVersions(parts, overall, false) });
     expect(layers.map(({ levels }) => levels)).toEqual([[3, NaN, 1], overall]);
     expect(linePath(overall, 10).match(/M/gu)).toHaveLength(2);
-  });
-
-  it("combines all but eight series, and keeps a large new instance of a gauge", () => {
-    const old = Array.from({ length: 9 }, (_, index) => ({ name: `old-${index}`, levels: [2, 2] }));
-    const parts = [...old, { name: "new", levels: [NaN, 3] }];
-    expect(limitSeries(parts, [18, 21], false).slice(8)).toMatchObject([{ levels: [2, 5] }]);
-    expect(limitSeries(parts, [2, 2.1], true).slice(8)).toMatchObject([{ levels: [2, 2] }]);
-  });
-
-  it("keeps the line of a small instance with a short peak", () => {
-    const steady = Array.from({ length: 9 }, (_, index) => ({ name: `pod-${index}`, levels: [3, 3, 3] }));
-    const series = limitSeries([...steady, { name: "hot", levels: [1, 5, NaN] }], [28, 32, 27], true);
-    expect(series.map(({ name }) => name)).toContain("hot");
   });
 
   it.each([8, 9, 30])("gives the newest of %d versions colors that differ from their neighbors'", (count) => {

@@ -128,9 +128,14 @@ describe("time ranges", () => {
     expect(defaultFrom(0, NOW_MS, { ...LIMITS, maxQueryLengthMs: HOUR_MS / 2 })).toBe("now-30m");
   });
 
-  it("shows a shorter range on a new server", () => {
-    const starts = [1, 30, 90].map((minutes) => defaultFrom(NOW_MS - minutes * 60_000, NOW_MS, LIMITS));
-    expect(starts).toEqual(["now-15m", "now-1h", "now-3h"]);
+  it.each([
+    [-5, "now-1m"],
+    [0.2, "now-1m"],
+    [22.5, "now-23m"],
+    [120, "now-2h"],
+    [500, "now-3h"],
+  ])("fits the default to profiles that began %d minutes ago", (minutes, want) => {
+    expect(defaultFrom(NOW_MS - minutes * 60_000, NOW_MS, LIMITS)).toBe(want);
   });
 
   it("follows the present again instead of moving into the future", () => {

@@ -29,6 +29,8 @@ interface Outcome<T> {
 }
 
 interface PendingLoad {
+  /** The first element of the query's key. */
+  readonly name: string;
   readonly startMs: number;
   /** The list grows while the query is loading. */
   readonly calls: readonly Call[];
@@ -76,7 +78,10 @@ export function useQuery<T>(
 
   const isLoading = key !== undefined && outcome.id !== id;
   useLayoutEffect(
-    () => (isLoading && !isBackground ? addTo(pendingLoads, { startMs: monotonicMs(), calls }) : undefined),
+    () =>
+      isLoading && !isBackground
+        ? addTo(pendingLoads, { name: key[0], startMs: monotonicMs(), calls })
+        : undefined,
     [id, isLoading],
   );
   // The list is copied, because two components may share one cached result.

@@ -1,5 +1,4 @@
 import type { TimeGrid } from "@hearth/analysis";
-import { INSTANCE_LABELS, VERSION_LABELS } from "@hearth/labels/identity";
 import { NO_VALUE } from "@hearth/reports/text/names";
 import { profileType } from "@hearth/reports/text/profile-types";
 
@@ -9,19 +8,13 @@ import { gridFor } from "./axes.ts";
 import {
   blankPartialEnds,
   dropIncompleteSteps,
-  limitSeries,
   limitVersions,
-  MAX_SERIES,
   type ChartData,
   type NamedLevels,
 } from "./series.ts";
 
-/**
- * The chart ranks versions by their age, and shows the mean of the lines that it leaves out. For
- * both purposes, we fetch many more series than it shows. The server picks instances by their
- * peaks, and other series by their sums.
- */
-const MAX_CANDIDATES = 100;
+/** The server picks instances by their peaks, and other series by their sums. */
+const MAX_SERIES = 100;
 
 export interface ChartRequest {
   readonly selection: Selection;
@@ -35,33 +28,44 @@ export interface ChartRequest {
 }
 
 export async function fetchChart(request: ChartRequest, signal: AbortSignal): Promise<ChartData> {
-  const { selection, splitBy, intervalMs, nowMs } = request;
-  const { name, isGauge } = profileType(selection.typeId);
+  const { selection, splitBy, intervalMs } = request;
+  // A gauge's series are each a mean per instance, so their stack would not match the overall mean.
+  // See docs/concepts/charts.md#gauges.
+  const { name, isGauge: asLines } = profileType(selection.typeId);
   const grid = gridFor(selection, intervalMs);
   const [[unsplit], parts] = await Promise.all([
     fetchLevels(request, grid, [], signal),
     splitBy ? fetchLevels(request, grid, [splitBy], signal) : [],
   ]);
   const overall = unsplit?.levels ?? emptyLevels(grid);
-  const limit = isVersion(splitBy) ? limitVersions : limitSeries;
-  const asLines = isDrawnAsLines(request);
-  const series = limit(splitBy ? parts : [{ name, levels: overall }], overall, asLines);
-  // A profile is stamped with its start time but arrives one interval later, so the data for the
-  // last `intervalMs` before now is still incomplete.
-  const chart = dropIncompleteSteps(
-    { grid, series, overall, asLines },
-    Math.min(selection.toMs, nowMs - intervalMs),
-  );
-  return isGauge ? chart : blankPartialEnds(chart);
+  const series = limitVersions(splitBy ? parts : [{ name, levels: overall }], overall, asLines);
+  return withCompleteSteps({ grid, series, overall, asLines }, request);
 }
 
-/**
- * Fetches the levels (values per second, or a gauge's means per instance) of each series, largest
- * series first. Asks for more series than the chart shows, so that the caller can tell whether the
- * chart needs an "Others" series.
- */
+/** Returns the levels of each value of the label `splitBy`, on the steps of the large chart. */
+export async function fetchValueLevels(
+  request: ChartRequest,
+  signal: AbortSignal,
+): Promise<readonly NamedLevels[]> {
+  const grid = gridFor(request.selection, request.intervalMs);
+  const parts = await fetchLevels(request, grid, [request.splitBy], signal);
+  const overall = emptyLevels(grid).map(
+    (_, step) => parts.reduce((sum, { levels }) => sum + (levels[step] || 0), 0) || NaN,
+  );
+  const series = parts.map((part) => ({ ...part, color: "" }));
+  return withCompleteSteps({ grid, series, overall }, request).series;
+}
+
+function withCompleteSteps(whole: ChartData, { selection, intervalMs, nowMs }: ChartRequest): ChartData {
+  // A profile is stamped with its start time but arrives one interval later, so the data for the
+  // last `intervalMs` before now is still incomplete.
+  const chart = dropIncompleteSteps(whole, Math.min(selection.toMs, nowMs - intervalMs));
+  return profileType(selection.typeId).isGauge ? chart : blankPartialEnds(chart);
+}
+
+/** Fetches the levels (values per second, or a gauge's means per instance) of each series. */
 async function fetchLevels(
-  { selection, splitBy, ratesFromMs }: ChartRequest,
+  { selection, ratesFromMs }: ChartRequest,
   grid: TimeGrid,
   groupBy: readonly string[],
   signal: AbortSignal,
@@ -76,7 +80,7 @@ async function fetchLevels(
     end: start + (stepCount - 1) * stepMs,
     step: stepMs / 1000,
     groupBy,
-    limit: isDrawnAsLines({ selection, splitBy }) || isVersion(groupBy[0]) ? MAX_CANDIDATES : MAX_SERIES + 1,
+    limit: MAX_SERIES,
   };
   const { series = [] } = await querier("selectSeries", request, signal);
 
@@ -91,19 +95,6 @@ async function fetchLevels(
         : value / secondsUntil(Number(timestamp));
     return { name: labels?.[0]?.value ?? NO_VALUE, levels };
   });
-}
-
-/**
- * Tells whether series are drawn as lines rather than stacked. A gauge's series are each a mean per
- * instance, so their stack would not match the overall mean. Stacking instances would hide the one
- * that differs. See docs/concepts/charts.md#gauges.
- */
-function isDrawnAsLines({ selection, splitBy }: Pick<ChartRequest, "selection" | "splitBy">): boolean {
-  return profileType(selection.typeId).isGauge || INSTANCE_LABELS.includes(splitBy);
-}
-
-function isVersion(label = ""): boolean {
-  return VERSION_LABELS.includes(label);
 }
 
 function emptyLevels({ stepCount }: TimeGrid): number[] {

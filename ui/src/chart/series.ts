@@ -2,10 +2,10 @@ import type { TimeGrid } from "@hearth/analysis";
 import { compareNames } from "@hearth/reports/text/names";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 
-import { maxOf, type Run, runsOf } from "./paths.ts";
+import { type Run, runsOf } from "./paths.ts";
 
 /** The number of colors in the palette. */
-export const MAX_SERIES = 8;
+const COLOR_COUNT = 8;
 const MAX_VERSIONS = 24;
 
 export const OTHERS_COLOR = "var(--edge)";
@@ -48,23 +48,6 @@ export interface Layer extends Series {
 }
 
 /**
- * Keeps the largest series, and combines the rest into one. Lines are ranked by their peak, so
- * that an instance is shown even if it was large for only a few minutes.
- *
- * @param parts - sorted by their sums, largest first, unless they are drawn as lines.
- */
-export function limitSeries(
-  parts: readonly NamedLevels[],
-  overall: readonly number[],
-  asLines: boolean,
-): Series[] {
-  const ranked = asLines ? parts.toSorted((a, b) => maxOf(b.levels) - maxOf(a.levels)) : parts;
-  // Colors follow the names, so that a series keeps its color when its size changes.
-  const visible = ranked.slice(0, MAX_SERIES).sort((a, b) => compareNames(a.name, b.name));
-  return withOthers({ visible, rest: ranked.slice(MAX_SERIES) }, overall, asLines);
-}
-
-/**
  * Orders versions by their arrival, and combines the oldest ones if there are too many. Ranking by
  * size would hide the newest version, which has had the least time. Colors repeat, because versions
  * that are eight releases apart rarely run together.
@@ -76,16 +59,8 @@ export function limitVersions(
 ): Series[] {
   const arrivalOf = ({ levels }: NamedLevels): number => levels.findIndex(Number.isFinite);
   const ordered = parts.toSorted((a, b) => arrivalOf(a) - arrivalOf(b) || compareNames(a.name, b.name));
-  const split = { visible: ordered.slice(-MAX_VERSIONS), rest: ordered.slice(0, -MAX_VERSIONS) };
-  return withOthers(split, overall, asLines);
-}
-
-function withOthers(
-  { visible, rest }: Record<"visible" | "rest", readonly NamedLevels[]>,
-  overall: readonly number[],
-  asLines: boolean,
-): Series[] {
-  const colored = visible.map((each, index) => ({ ...each, color: `var(--series-${index % MAX_SERIES})` }));
+  const [visible, rest] = [ordered.slice(-MAX_VERSIONS), ordered.slice(0, -MAX_VERSIONS)];
+  const colored = visible.map((each, index) => ({ ...each, color: `var(--series-${index % COLOR_COUNT})` }));
   if (rest.length === 0) return colored;
   const levels = overall.map((total, step) =>
     asLines

@@ -20,6 +20,8 @@ import "./time-chart.css";
 export interface TimeChartProps {
   readonly chart: ChartData;
   readonly type: ProfileType;
+  /** The least value that the scale must reach. Charts that are compared share it. */
+  readonly max?: number;
   readonly markers: readonly Marker[];
   /** The part of the chart's time range that the user has selected. */
   readonly window: TimeRange | undefined;
@@ -67,13 +69,14 @@ const CHARACTER_WIDTH = 6.5;
  * Draws levels over time, as lines or stacked areas. A level is a value per second, or the mean per
  * instance of a gauge such as the live heap.
  */
-export function TimeChart({ chart, type, markers, window, periods, onSelect }: TimeChartProps): VNode {
+export function TimeChart(props: TimeChartProps): VNode {
+  const { chart, type, markers, window, periods, onSelect } = props;
   const { grid } = chart;
   const ref = useRef<HTMLDivElement>(null);
   const { width } = useSize(ref);
   const { cursor, handlers } = useBrush(grid, window !== undefined, onSelect);
   const layers = chart.asLines ? chart.series : stack(chart);
-  const max = maxOf(layers.flatMap((layer) => bandEdge(layer, 1)));
+  const max = maxOf([props.max ?? 0, ...layers.flatMap((layer) => bandEdge(layer, 1))]);
   const top = max * 1.06 || 1;
   const ticks = (max > 0 ? valueTicks(top) : []).map((value) => ({
     value,

@@ -11,7 +11,8 @@ import { analysis, fetchLabelSets } from "../api/client.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
 import { useChanges, type Changes } from "../changes/use-changes.ts";
 import { fetchChart } from "../chart/fetch-chart.ts";
-import { TimeChart } from "../chart/time-chart.tsx";
+import { maxOf } from "../chart/paths.ts";
+import { TimeChart, type TimeChartProps } from "../chart/time-chart.tsx";
 import { FilterChips } from "../controls/filter-chips.tsx";
 import { IconButton } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
@@ -23,6 +24,7 @@ import { ExportMenu } from "../export/export-menu.tsx";
 import { SelectionExports } from "../export/on-demand-exports.ts";
 import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
 import { describeSelection } from "../selection/selection.ts";
+import { useFittedRange } from "../time/use-fitted-range.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { ComparisonPane } from "./comparison-pane.tsx";
 import { comparisonSource } from "./comparison-source.ts";
@@ -38,7 +40,9 @@ interface Choices {
   readonly isLoading: boolean;
 }
 
-/** The usual time between profiles. `SideChart` only serves to pick a time, so a guess will do. */
+type SideChart = Pick<TimeChartProps, "chart" | "type">;
+
+/** The usual time between profiles. The charts mainly serve to pick a time, so a guess will do. */
 const INTERVAL_MS = 15_000;
 
 export function CompareView(): VNode {
@@ -55,6 +59,11 @@ function ServiceComparison({ service }: { readonly service: string }): VNode {
   const knowsType = !isSwitchingType && (types.data !== undefined || !types.isLoading);
   const earliestMs = useEarliestMs();
   const nowMs = useNow();
+  const charts = { a: useSideChart(sides.a), b: useSideChart(sides.b) };
+  const max = maxOf([charts.a, charts.b].flatMap((each) => each?.chart.overall ?? []));
+  const controlsOf = (side: Side): VNode => (
+    <SideControls service={service} side={side} chart={charts[side.key]} max={max} />
+  );
   const swapped = ["", "from", "to"].flatMap((suffix) => [
     [`a${suffix}`, get(`b${suffix}`)],
     [`b${suffix}`, get(`a${suffix}`)],
@@ -87,22 +96,32 @@ function ServiceComparison({ service }: { readonly service: string }): VNode {
         <CompareExport service={service} sides={sides} />
       </div>
       <div class="sides">
-        <SideControls service={service} side={sides.a} />
+        {controlsOf(sides.a)}
         <IconButton icon="swap" label="Swap A and B" onClick={() => setParams(Object.fromEntries(swapped))} />
-        <SideControls service={service} side={sides.b} />
+        {controlsOf(sides.b)}
       </div>
       {knowsType ? <Content sides={sides} choices={choices} /> : <div aria-busy="true" />}
     </>
   );
 }
 
-function SideControls({ service, side }: { readonly service: string; readonly side: Side }): VNode {
+interface SideProps {
+  readonly service: string;
+  readonly side: Side;
+  readonly chart: SideChart | undefined;
+  /** The highest level of both sides, whose charts share one scale. */
+  readonly max: number;
+}
+
+function SideControls({ service, side, chart, max }: SideProps): VNode {
   const {
     key,
     name,
     rangeText,
     selection: { fromMs, toMs },
   } = side;
+  const choose = (window: TimeRange | undefined): void =>
+    window && setParams({ [`${key}from`]: window.fromMs, [`${key}to`]: window.toMs });
   return (
     <section class={`side ${key}`} aria-label={`Side ${name}`}>
       <b class={key === "a" ? "less" : "more"}>{name}</b>
@@ -118,7 +137,9 @@ function SideControls({ service, side }: { readonly service: string; readonly si
         value={rangeText}
         onChange={({ from, to }) => setParams({ [`${key}from`]: from, [`${key}to`]: to })}
       />
-      <SideChart side={side} />
+      <div class="side-chart" title={`Drag to choose the time of ${name}`}>
+        {chart && <TimeChart {...chart} max={max} markers={[]} window={side.selection} onSelect={choose} />}
+      </div>
     </section>
   );
 }
@@ -184,6 +205,7 @@ function useChoices(service: string, { a, b }: Sides): Choices {
   const { data, isLoading } = useQuery(["choices", request], (signal) =>
     analysis("getLabelTotals", request, signal),
   );
+  useFittedRange({ data, isLoading }, filters);
   const changes = useChanges(service, a.selection.typeId, page);
   // Prefer the sides that the server used to check the release, so that this view shows the same
   // change as the release's finding. Those sides lack the user's filters, so they fit only if there
@@ -199,9 +221,7 @@ function useChoices(service: string, { a, b }: Sides): Choices {
   };
 }
 
-/** Charts one of the two compared selections. Dragging over the chart changes its time range. */
-function SideChart({ side }: { readonly side: Side }): VNode {
-  const { key, name, problem, selection } = side;
+function useSideChart({ problem, selection }: Side): SideChart | undefined {
   const nowMs = useNow();
   const charted = { ...selection, ...chartedRange(selection, useTimeRange()) };
   const { data } = useQuery(problem ? undefined : ["side chart", charted], async (signal) => ({
@@ -211,13 +231,7 @@ function SideChart({ side }: { readonly side: Side }): VNode {
     ),
     type: profileType(charted.typeId),
   }));
-  const choose = (window: TimeRange | undefined): void =>
-    window && setParams({ [`${key}from`]: window.fromMs, [`${key}to`]: window.toMs });
-  return (
-    <div class="side-chart" title={`Drag to choose the time of ${name}`}>
-      {data && <TimeChart {...data} markers={[]} window={selection} onSelect={choose} />}
-    </div>
-  );
+  return data;
 }
 
 /**

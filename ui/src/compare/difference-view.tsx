@@ -61,9 +61,6 @@ export function DifferenceView({ analysis, causes, lines, hasWork, children }: D
             {search.data && describeMatches(search.data, scaling.scale)}
           </SearchField>
           {search.data?.functionCount === 0 && <EstimateCaveat estimate={search.data.estimate} />}
-          <span class="diff-legend quiet hide-medium">
-            less <i /> more in B
-          </span>
           <span class="grow hide-phone" />
           <div class="seg" role="group" aria-label="How B is scaled">
             <ChoiceButtons

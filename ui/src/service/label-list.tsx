@@ -12,17 +12,17 @@ import { formatShare } from "@hearth/reports/text/numbers";
 import { typeParam } from "@hearth/reports/text/profile-types";
 import { fixedRange } from "@hearth/reports/text/time-range";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 
-import { currentAddress, linkTo, navigate, setParams } from "../address/router.ts";
+import { currentAddress, linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { maxOf } from "../chart/paths.ts";
-import { OTHERS_COLOR } from "../chart/series.ts";
+import { Sparkline, type SparklineProps } from "../chart/sparkline.tsx";
 import { hoveredSeries } from "../chart/time-chart.tsx";
-import { Icon } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
 import { stackFilterParams } from "../selection/selection.ts";
 import { groupLabels } from "./labels.ts";
 import type { Service, ServiceProps, Totals } from "./use-service.ts";
+import { useValueCharts } from "./use-value-charts.ts";
 
 const MAX_UNFOLDED_VALUES = 8;
 const FOLDED_VALUES = 5;
@@ -42,7 +42,7 @@ export function LabelList({ service }: ServiceProps): VNode {
 }
 
 function Sections({ service, totals }: Omit<LabelProps, "label">): VNode {
-  const { varying, constant } = groupLabels(totals.labels, service.filters, service.chart.data?.splitBy);
+  const { varying, constant } = groupLabels(totals.labels, service.filters, useAddress().get("by"));
   return (
     <>
       {varying.map((label) => (
@@ -51,11 +51,6 @@ function Sections({ service, totals }: Omit<LabelProps, "label">): VNode {
       {service.selection.filter && varying.length > 0 && (
         <section>
           <p class="label-note quiet">Labels count all stacks, regardless of the filters on functions.</p>
-        </section>
-      )}
-      {totals.type.isGauge && varying.length > 0 && (
-        <section>
-          <p class="label-note quiet">Means per instance. Instances may differ in load.</p>
         </section>
       )}
       {constant.length > 0 && (
@@ -84,14 +79,22 @@ function LabelSection(props: LabelProps): VNode {
   const { name, values, valueCount } = props.label;
   const [isExpanded, setExpanded] = useState(false);
   const [picked, setPicked] = useState<string | undefined>(undefined);
+  const section = useRef<HTMLElement>(null);
+  const { data: series = [], error } = useValueCharts(props.service, props.label, section);
+  const max = maxOf(series.flatMap(({ levels }) => levels));
   const chart = props.service.chart.data;
-  const isSplit = chart?.splitBy === name;
-  const colorOf = ({ value }: LabelValueTotal): string | undefined =>
-    isSplit ? chart.series.find((series) => series.name === (value || NO_VALUE))?.color : undefined;
+  const versions = chart?.splitBy === name ? chart.series : [];
+  const chartOf = ({ value }: LabelValueTotal): SparklineProps => {
+    const isOwn = (each: { readonly name: string }): boolean => each.name === (value || NO_VALUE);
+    return { values: series.find(isOwn)?.levels ?? [], max, color: versions.find(isOwn)?.color };
+  };
   const canFold = values.length > MAX_UNFOLDED_VALUES;
-  // The section is also the chart's legend, so values with a color are never hidden.
+  // The value with the highest peak sets the scale, and the versions are the large chart's legend.
+  // Neither is ever hidden.
+  const highest = values.find((value) => chartOf(value).values.includes(max));
   const visible = values.filter(
-    (value, index) => !canFold || isExpanded || index < FOLDED_VALUES || colorOf(value),
+    (value, index) =>
+      !canFold || isExpanded || index < FOLDED_VALUES || value === highest || chartOf(value).color,
   );
   const hiddenCount = valueCount - visible.length;
   const sideA = visible.find(({ value }) => value === picked)?.value;
@@ -99,31 +102,22 @@ function LabelSection(props: LabelProps): VNode {
     if (sideA === undefined || sideA === value) setPicked(sideA === value ? undefined : value);
     else navigate(compareLink(props.service, { a: equals(name, sideA), b: equals(name, value) }));
   };
-  const action = `Split the chart by ${name}`;
   return (
-    <section>
+    <section ref={section}>
       <div class="label-head">
         <h2 class="cut" title={name}>
           {name}
         </h2>
         <small class="quiet">{valueCount > 1 && valueCount}</small>
-        <button
-          aria-pressed={isSplit}
-          aria-label={action}
-          title={action}
-          onClick={() => setParams({ by: isSplit ? "none" : name, chart: "" })}
-        >
-          <Icon name="split" />
-          Split
-        </button>
+        {error && (
+          <small class="bad" title={error.message}>
+            No charts
+          </small>
+        )}
       </div>
       {visible.map((value) => (
         <div key={value.value} class="label-row">
-          <ValueButton
-            {...props}
-            entry={value}
-            color={colorOf(value) ?? (isSplit ? OTHERS_COLOR : undefined)}
-          />
+          <ValueButton {...props} entry={value} chart={chartOf(value)} />
           {valueCount > 1 && <PickButton name={name} value={value.value} sideA={sideA} onPick={pick} />}
         </div>
       ))}
@@ -194,7 +188,7 @@ function compareLink(
 
 interface ValueProps extends LabelProps {
   readonly entry: LabelValueTotal;
-  readonly color: string | undefined;
+  readonly chart: SparklineProps;
 }
 
 function ValueButton({
@@ -202,13 +196,12 @@ function ValueButton({
   totals: { type, usage },
   label,
   entry,
-  color,
+  chart,
 }: ValueProps): VNode {
   const filter = equals(label.name, entry.value);
   const isActive = hasFilter(filters, filter);
   const text = entry.value || NO_VALUE;
-  const fullLevel = type.isGauge ? maxOf(label.values.map(({ level }) => level)) : usage?.level;
-  const share = fullLevel ? entry.level / fullLevel : 0;
+  const { color } = chart;
   const onClick = ({ shiftKey }: MouseEvent): void => {
     const next =
       isActive && !shiftKey
@@ -217,13 +210,14 @@ function ValueButton({
     hoveredSeries.set("");
     setParams({ q: formatFilters(next) });
   };
-  const amount = type.isGauge ? type.formatShortLevel(entry.level) : formatShare(share);
+  const amount = type.isGauge
+    ? type.formatShortLevel(entry.level)
+    : formatShare(entry.level / (usage?.level || 1));
   return (
     <button
       class="label-value"
-      style={{ "--share": share }}
       aria-pressed={isActive}
-      title={`${text}: ${type.formatLevel(entry.level)}\nClick to filter. Shift-click to exclude.`}
+      title={`${text}: ${type.formatLevel(entry.level)}${type.isGauge ? " per instance" : ""}\nClick to filter. Shift-click to exclude.`}
       onClick={onClick}
       onPointerEnter={() => hoveredSeries.set(color ? text : "")}
       onPointerLeave={() => hoveredSeries.set("")}
@@ -234,6 +228,7 @@ function ValueButton({
         {text.slice(0, -KEPT_SUFFIX_LENGTH)}
       </span>
       <span aria-hidden="true">{text.slice(-KEPT_SUFFIX_LENGTH)}</span>
+      <Sparkline {...chart} />
       <small>{amount}</small>
     </button>
   );

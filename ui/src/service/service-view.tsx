@@ -22,12 +22,12 @@ import { StackFilterChips } from "../profile/stack-filter-controls.tsx";
 import { findId, labelFilters, SPAN_LABELS } from "../selection/sample-ids.ts";
 import { describeSelection, type Selection, stackFilterParams } from "../selection/selection.ts";
 import { ChartPane } from "./chart-pane.tsx";
-import { LabelList } from "./label-list.tsx";
-import { versionsOf } from "./labels.ts";
-import { type Service, type ServiceProps, useService } from "./use-service.ts";
+import { type Service, type ServiceProps, useService, versionsOf } from "./use-service.ts";
 import "./service.css";
 
 const SpanSearch = onDemand(async () => (await import("../samples/span-search.tsx")).SpanSearch);
+const LabelList = onDemand(async () => (await import("./label-list.tsx")).LabelList);
+const TypeCharts = onDemand(async () => (await import("./type-charts.tsx")).TypeCharts);
 const Lines = onDemand(async () => (await import("../lines/lines.tsx")).Lines);
 const ChangeNotice = onDemand(async () => (await import("./change-notice.tsx")).ChangeNotice);
 const WindowVerdict = onDemand(async () => (await import("./change-notice.tsx")).WindowVerdict);
@@ -45,8 +45,8 @@ const ReleaseList = onDemand(async () => (await import("./release-list.tsx")).Re
 /** The page of one service: a chart of its usage, its flame graph and its labels. */
 export function ServiceView(): VNode {
   const service = useService();
-  // Load the code of the notices in parallel with the totals, to avoid a layout shift.
-  useLayoutEffect(ChangeNotice.preload, []);
+  // Load the code of these parts in parallel with the totals, to avoid a layout shift.
+  useLayoutEffect(() => [ChangeNotice, TypeCharts, LabelList].forEach(({ preload }) => preload()), []);
   const { data: totals, isLoading } = service.rangeTotals;
   // A filter that matches only other kinds of profiles must not switch the view away from CPU time.
   const wanted = useAddress().get("type", service.filters.length > 0 ? CPU_TYPE_ID : "");
@@ -167,12 +167,13 @@ function Content({ service }: ServiceProps): VNode {
         )}
       </div>
       <section class={get("panes") === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
+        {rangeTotals.data && <TypeCharts service={service} />}
         {rangeTotals.data?.omitsEbpf && profileType(selection.typeId).isCpu && <SourceNote />}
         {profileType(selection.typeId).isCpu && cpuCanIncludeWaiting(rangeTotals.data?.labels ?? []) && (
           <CpuWaitingNote />
         )}
         {service.changes.data && <ReleaseList service={service} />}
-        <LabelList service={service} />
+        {rangeTotals.data && <LabelList service={service} />}
         {service.changes.data?.versionLabel === "" && (
           <VersionHint language={rangeTotals.data?.language ?? ""} />
         )}

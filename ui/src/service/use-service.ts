@@ -1,4 +1,4 @@
-import type { LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
+import type { LabelTotals, LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
 import type { PeakExplanation } from "@hearth/findings";
 import {
   formatFilters,
@@ -7,6 +7,7 @@ import {
   selectorOf,
   type Filter,
 } from "@hearth/reports/text/filters";
+import { VERSION_LABELS } from "@hearth/labels/identity";
 import { languageOf } from "@hearth/labels/sender-labels";
 import {
   CPU_TYPE_ID,
@@ -34,8 +35,8 @@ import {
   withoutIds,
 } from "../selection/sample-ids.ts";
 import { analysisFields, stackFilterOf, type Selection } from "../selection/selection.ts";
+import { useFittedRange } from "../time/use-fitted-range.ts";
 import { useNow, useTimeRange } from "../time/use-time-range.ts";
-import { splitLabel } from "./labels.ts";
 
 /**
  * Label totals together with their selection and profile type. Old totals stay on screen while
@@ -104,10 +105,11 @@ export function useService(): Service {
   const filter = stackFilterOf(address);
   const isNarrowed = window !== undefined || findId(filters, ID_LABELS) !== undefined;
   const rangeTotals = useTotals(withoutIds(whole));
+  useFittedRange(rangeTotals, filters);
   const narrowTotals = useTotals(isNarrowed ? { ...whole, ...window } : undefined);
   // The chart keeps showing the surroundings of a window or a single profile.
   const charted = withoutIds({ ...whole, filter }, [PROFILE_ID]);
-  const wholeChart = useChart(rangeTotals, get("by"));
+  const wholeChart = useChart(rangeTotals);
   const chart = useHistory(wholeChart, charted);
   const changes = useChanges(name, whole.typeId, range, matchers);
   // Explaining a peak is expensive, so for CPU, do it only if no known change explains the peak.
@@ -169,7 +171,13 @@ function useTotals(wanted: Selection | undefined): Query<Totals> {
   return useQuery(wanted && ["label totals", wanted], async (signal) => {
     const selection = wanted!;
     const { typeId, selector, fromMs, toMs } = selection;
-    const request = { profileTypeId: typeId, labelSelector: selector, start: fromMs, end: toMs };
+    const request = {
+      profileTypeId: typeId,
+      labelSelector: selector,
+      start: fromMs,
+      end: toMs,
+      includePoints: true,
+    };
     const report = await analysis("getLabelTotals", request, signal);
     return {
       ...report,
@@ -182,12 +190,12 @@ function useTotals(wanted: Selection | undefined): Query<Totals> {
   });
 }
 
-/** Loads the chart after the totals, which determine its step and its default `splitBy` label. */
-function useChart({ data: totals, isLoading }: Query<Totals>, by: string): Query<ServiceChart> {
+/** Loads the chart after the totals, which determine its step and whether it has versions. */
+function useChart({ data: totals, isLoading }: Query<Totals>): Query<ServiceChart> {
   const nowMs = useNow();
   const request = totals?.usage && {
     selection: totals.selection,
-    splitBy: splitLabel(by, totals.labels),
+    splitBy: versionsOf(totals.labels)?.name ?? "",
     intervalMs: totals.usage.intervalMs,
     ratesFromMs: totals.ratesFromMs ?? 0,
   };
@@ -232,4 +240,11 @@ function useHistory(base: Query<ServiceChart>, selection: Selection): Query<Serv
   }
   visible.current = query.data ?? visible.current;
   return { ...query, data: visible.current, isLoading: base.isLoading || query.isLoading };
+}
+
+/** Returns the version label, if several versions ran. */
+export function versionsOf(labels: readonly LabelTotals[]): LabelTotals | undefined {
+  return VERSION_LABELS.flatMap((name) =>
+    labels.filter((label) => label.name === name && label.valueCount > 1),
+  )[0];
 }

@@ -15,6 +15,9 @@ const MAX_NOW_AGE_MS = 60_000;
  */
 const frozenNowMs = new Store(nowMs());
 
+/** A service that began to send profiles later than its tenant. See `useFittedRange`. */
+export const youngService = new Store({ tenant: "", name: "", firstMs: 0 });
+
 export function useNow(): number {
   return useStore(frozenNowMs);
 }
@@ -31,10 +34,17 @@ export function advanceNowBetweenViews(): void {
   });
 }
 
-/** Returns the `from` and `to` parameters, with defaults filled in. */
+/**
+ * Returns the `from` and `to` parameters, with defaults filled in. If the user has chosen neither,
+ * the range begins no earlier than the profiles of the page's service, or else of the tenant.
+ */
 export function useRangeText(): RangeText {
   const { get } = useAddress();
-  const from = defaultFrom(useProfileStats()?.oldestMs ?? 0, useNow(), useConfig());
+  const config = useConfig();
+  const { tenant, name, firstMs } = useStore(youngService);
+  const isYoung = tenant === config.tenant && name === get("service");
+  const oldestMs = Math.max(useProfileStats()?.oldestMs ?? 0, isYoung ? firstMs : 0);
+  const from = defaultFrom(get("to", "now") === "now" ? oldestMs : 0, useNow(), config);
   return { from: get("from", from), to: get("to", "now") };
 }
 

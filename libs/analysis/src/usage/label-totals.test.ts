@@ -29,3 +29,18 @@ it("a gauge's samples without a label have their own level, even if every profil
     ],
   });
 });
+
+it.each([
+  { id: "process_cpu:cpu:nanoseconds:cpu:nanoseconds", intervalMs: 15_000, want: [4, 8] },
+  { id: "process_cpu:cpu:nanoseconds:cpu:nanoseconds", intervalMs: 120_000, want: [0.5, 1] },
+  { id: "goroutine:goroutine:count:goroutine:count", intervalMs: 15_000, want: [60, 120] },
+])("the points of $id every $intervalMs ms are level until it doubles", ({ id, intervalMs, want }) => {
+  const grid = { startMs: 0, stepMs: 5000, stepCount: 720 };
+  // The profiles begin after 20 minutes, and double after 40.
+  const timesMs = Array.from({ length: 2_400_000 / intervalMs }, (_, i) => 1_200_000 + i * intervalMs);
+  const usage = measureUsage([{ timesMs, totals: timesMs.map((ms) => (ms < 2_400_000 ? 60 : 120)) }], grid);
+  const options = { grid, profileTypeId: "", maxValues: 10, divisorMs: 3_600_000, includePoints: true };
+  const [type] = reportLabelTotals(new Map([[id, [usage]]]), [], options).profileTypes;
+  expect(type!.firstMs).toBe(1_200_000);
+  expect([...new Set(type!.points)]).toEqual([-1, ...want]);
+});

@@ -8,11 +8,12 @@ import {
   type LabelTally,
   mergeUsage,
   type Tally,
+  type TimeGrid,
   type Usage,
 } from "./usage.ts";
 
 import { compareText } from "../compare-text.ts";
-import { coverageOf } from "./coverage.ts";
+import { coverageOf, levelsOf, NO_PROFILES } from "./coverage.ts";
 
 /** The JSON form of `hearth.v1.GetLabelTotalsResponse`, which documents the fields. */
 export interface LabelTotalsReport {
@@ -30,6 +31,8 @@ export interface ProfileTypeUsage extends Coverage {
   /** The value per second, or for a gauge the mean per instance. */
   readonly level: number;
   readonly intervalMs: number;
+  readonly firstMs: number;
+  readonly points: readonly number[];
 }
 
 export interface LabelTotals {
@@ -52,7 +55,10 @@ export interface LabelTotalsOptions extends RangeTerms {
   /** The usage of that type with more detail in time, which is then used for its level. */
   readonly timeSeries?: readonly Usage[] | undefined;
   readonly maxValues: number;
+  readonly includePoints?: boolean;
 }
+
+const MAX_POINTS = 60;
 
 /** A profile can count as a fraction, so sums of counts can be off by this share. */
 const ROUNDING = 1e-9;
@@ -109,7 +115,20 @@ function typeUsage(profileTypeId: string, given: Usage, terms: LabelTotalsOption
     level: rangeLevelOf(usage, terms, gauge),
     ...coverage,
     intervalMs,
+    firstMs: Number.isFinite(usage.firstMs) ? usage.firstMs : 0,
+    points: terms.includePoints ? pointsOf(usage, terms.grid, gauge) : [],
   };
+}
+
+/** A point spans at least the time between two profiles, or a steady line would zigzag. */
+function pointsOf(usage: Usage, grid: TimeGrid, gauge: boolean): number[] {
+  const levels = levelsOf(usage, grid, gauge);
+  const size = Math.ceil(Math.max(grid.stepCount / MAX_POINTS, usage.intervalMs / grid.stepMs));
+  return Array.from({ length: Math.ceil(grid.stepCount / size) }, (_, point) => {
+    const known = levels.slice(point * size, (point + 1) * size).filter(Number.isFinite);
+    const mean = known.reduce((sum, level) => sum + level, 0) / known.length;
+    return known.length > 0 ? Number(mean.toPrecision(3)) : NO_PROFILES;
+  });
 }
 
 /** Returns the total that the flame graph has for a part of `all`. */

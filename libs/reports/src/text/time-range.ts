@@ -75,12 +75,11 @@ export function presetRanges(nowMs: number, limits: RangeLimits): RangeText[] {
 }
 
 /**
- * Picks the default start of the time range, normally three hours ago. A new server gets a shorter
- * range, because its few profiles would be hard to see on a three-hour chart.
+ * Picks the default start of the time range: three hours ago, or the minute of the oldest profile if
+ * that is later.
  */
 export function defaultFrom(oldestProfileMs: number, nowMs: number, limits: RangeLimits): string {
-  const ageMs = nowMs - oldestProfileMs;
-  const minutes = ageMs < 14 * 60_000 ? 15 : ageMs < 59 * 60_000 ? 60 : 180;
+  const minutes = Math.max(1, Math.min(180, Math.ceil((nowMs - oldestProfileMs) / 60_000)));
   const limitMs = Math.min(limits.maxQueryLengthMs || Infinity, limits.maxQueryLookbackMs || Infinity);
   const allowed = Math.min(minutes, Math.floor(limitMs / 60_000));
   return allowed % 60 === 0 ? `now-${allowed / 60}h` : `now-${allowed}m`;

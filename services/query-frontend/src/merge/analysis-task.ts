@@ -41,6 +41,7 @@ type AnalysisInputs =
       readonly divisorMs: number;
       readonly levelsAreTotals: boolean;
       readonly maxValues: number;
+      readonly includePoints: boolean;
       readonly omitsEbpf: boolean;
     };
 

@@ -60,6 +60,7 @@ export async function fetchLabelTotalsTask(
     ...(levelsAreTotals && { divisorMs: TOTALS_DIVISOR_MS }),
     levelsAreTotals,
     maxValues: request.maxValues || DEFAULT_MAX_VALUES,
+    includePoints: request.includePoints,
     // eBPF profiles are left out where an SDK or the scraper has recorded the same program.
     omitsEbpf: Boolean(call.sources?.replaced.size),
   };

@@ -8,8 +8,8 @@ import { useRef, useState } from "preact/hooks";
 
 import { useSize } from "../browser/layout.ts";
 import { Store, useStore } from "../browser/store.ts";
+import { Tooltip } from "../controls/menu.tsx";
 import type { Point } from "../controls/placement.ts";
-import { Tooltip } from "../controls/tooltip.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import { fractionAt, rangeOfSteps, timeTicks, trimZeros, valueTicks } from "./axes.ts";
 import { areaPath, linePath, maxOf } from "./paths.ts";

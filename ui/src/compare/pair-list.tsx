@@ -9,12 +9,16 @@ import type { VNode } from "preact";
 import { linkWith, useAddress } from "../address/router.ts";
 import { fetchLabelSets } from "../api/client.ts";
 import { useQuery } from "../api/use-query.ts";
+import { onDemand } from "../controls/on-demand.tsx";
 import { EmptyState, Pane } from "../controls/pane.tsx";
-import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { useTimeRange } from "../time/use-time-range.ts";
 import { timePairs } from "./pairs.ts";
 import { useEarliestMs } from "./use-sides.ts";
+
+const RangeSuggestions = onDemand(
+  async () => (await import("../controls/range-suggestions.tsx")).RangeSuggestions,
+);
 
 interface Candidate {
   readonly service: string;

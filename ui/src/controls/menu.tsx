@@ -139,3 +139,22 @@ function moveFocus(menu: Element, offset: number): void {
   const index = items.indexOf(document.activeElement as HTMLElement);
   items.at(index < 0 ? Math.min(offset, 0) : (index + offset) % items.length)?.focus();
 }
+
+/** Shows details next to the pointer. */
+export function Tooltip({
+  at,
+  children,
+}: {
+  readonly at: Point;
+  readonly children: ComponentChildren;
+}): VNode {
+  const ref = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (ref.current) showAt(ref.current, { x: at.x + 12, y: at.y - 12, width: 0, height: 24 });
+  });
+  return (
+    <div ref={ref} class="tip" popover="manual" role="tooltip">
+      {children}
+    </div>
+  );
+}

@@ -4,10 +4,9 @@ import type { ComponentType, DOMAttributes, VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import { after } from "../browser/clock.ts";
-import { Menu, MenuItem } from "../controls/menu.tsx";
+import { Menu, MenuItem, Tooltip } from "../controls/menu.tsx";
 import type { Point } from "../controls/placement.ts";
 import { copyText } from "../controls/toast.tsx";
-import { Tooltip } from "../controls/tooltip.tsx";
 import { OwnCodeItems } from "../own-code/own-code-items.tsx";
 import { nameOf, ROOT, type FrameTree } from "./frame-tree.ts";
 import { barAt, barHasName, barOf, neighborOf, paintedWidth, type Direction } from "./layout.ts";

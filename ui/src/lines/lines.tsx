@@ -74,16 +74,13 @@ export function Lines({
             </EmptyState>
           );
         const files = groupByFile(selected.lines ?? []);
+        const scope = selected.version ? ` in version ${shortVersion(selected.version)} alone` : "";
+        const meaning = `Percentages are shares of all ${typeNoun(type)}${scope}${selection.filter ? ", after the filters" : ""}`;
         return (
           <>
-            <div class="lines-head">
+            <div class="lines-head" title={meaning}>
               {versions.length > 1 && <VersionPicker versions={versions} selected={selected} />}
-              <p class="quiet">
-                {versions.length === 1 && `${shareOf(selected)} in this function. `}
-                Percentages are shares of all {typeNoun(type)}
-                {selected.version && ` in version ${shortVersion(selected.version)} alone`}
-                {selection.filter && ", after the filters"}.
-              </p>
+              {versions.length === 1 && <p class="quiet">{shareOf(selected)} in this function</p>}
               {!isSecondary && <FolderButton />}
               {!isSecondary && links && may("edit") && (
                 <MenuButton label="Link to a Git host" button="Link to a Git host" hasFields>

@@ -192,8 +192,11 @@ browserTest("the old chart stays while loading, and a newer query aborts the old
     page.getByRole("button", { name: /^eu-west-1/u }).click(),
   ]);
   expect(await page.locator("[aria-busy=true] .chart-line").count()).toBe(2);
-  const [aborted] = await Promise.all([page.waitForEvent("requestfailed"), page.goBack()]);
-  expect(aborted.url()).toContain("SelectSeries");
+  const [aborted] = await Promise.all([
+    page.waitForEvent("requestfailed", (request) => request.url().endsWith("/SelectSeries")),
+    page.goBack(),
+  ]);
+  expect(aborted.failure()?.errorText).toContain("ABORTED");
 });
 
 browserTest("binaries without symbols and warnings about incomplete results are shown", async (ui) => {

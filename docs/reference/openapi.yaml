@@ -2365,7 +2365,7 @@ paths:
       tags:
         - hearth.v1.AnalysisService
       summary: ListChanges
-      description: Returns the level, lasting changes, spikes and releases of every service.
+      description: Returns the level, anomalies, lasting changes and releases of every service.
       parameters:
         - $ref: "#/components/parameters/Tenant"
         - $ref: "#/components/parameters/Exact"
@@ -2385,39 +2385,6 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/hearth.v1.ListChangesResponse"
-            application/proto: {}
-        "401":
-          $ref: "#/components/responses/Unauthenticated"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        default:
-          $ref: "#/components/responses/Error"
-  /hearth.v1.AnalysisService/ListOutliers:
-    post:
-      operationId: AnalysisService_ListOutliers
-      tags:
-        - hearth.v1.AnalysisService
-      summary: ListOutliers
-      description: Names the instances whose CPU time or live heap has departed from that of their peers.
-      parameters:
-        - $ref: "#/components/parameters/Tenant"
-        - $ref: "#/components/parameters/Exact"
-        - $ref: "#/components/parameters/Explain"
-        - $ref: "#/components/parameters/QueryId"
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              $ref: "#/components/schemas/hearth.v1.ListOutliersRequest"
-          application/proto: {}
-      responses:
-        "200":
-          description: The call succeeded.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/hearth.v1.ListOutliersResponse"
             application/proto: {}
         "401":
           $ref: "#/components/responses/Unauthenticated"
@@ -5283,37 +5250,67 @@ components:
           description: True if A consists of other instances, and is scaled to as many as B has.
     hearth.v1.ChangeEvent:
       type: object
+      description: An anomaly, a smaller lasting change of a service's total, or a regression that the
+        totals don't show. One incident is one event, even if several types or places show it.
       properties:
         type:
           type: string
-          description: '"step" for a lasting change, "leak" for lasting growth, or "spike" for a short rise.'
+          description: '"leak" for the growth of a gauge, "spike" for an anomaly that ended within 30 minutes
+            or has not lasted 15 yet, and otherwise "step".'
         timeMs:
           type: number
           format: double
-          description: The time at which the level moved. For a rollout, this is the arrival of the release.
+          description: The time at which the level began to move. For a rollout, this is the arrival of the
+            release.
         totalChange:
           type: number
           format: double
-          description: "`after.level / before.level - 1`, which includes any change in load."
+          description: "`after.level / before.level - 1`, which includes any change in load. 0 if there was
+            nothing before."
         before:
           $ref: "#/components/schemas/hearth.v1.MeasuredPeriod"
+          description: The level of the place before the event. For a new instance, it is that of its peers.
         after:
           $ref: "#/components/schemas/hearth.v1.MeasuredPeriod"
-          description: For a spike, this period is the spike itself.
+          description: For an anomaly, this has the present level, or the highest one if the anomaly is over.
         release:
           $ref: "#/components/schemas/hearth.v1.Release"
           description: The release that is responsible, without its `finding`. Set only for the verdicts
             "slower" and "leak".
         isOver:
           type: boolean
-          description: True for a spike, for a lasting change that was undone, and for the return that undid it.
+          description: True if the level is back or the instance has stopped, and for a rollback that brought
+            it back.
         finding:
           $ref: "#/components/schemas/hearth.v1.Finding"
-          description: Explains the change. If the verdict is "slower", "faster" or "leak", its `change` is
-            the event's headline number. Unset for spikes, and until the event has been checked.
+          description: The verdict on the code. Unset until the event has been checked, and for most brief
+            events.
         coincidingRelease:
           $ref: "#/components/schemas/hearth.v1.Release"
           description: A release that arrived at about the same time, but is not known to be responsible.
+        isAnomaly:
+          type: boolean
+          description: True if the level has clearly risen, by at least half.
+        endMs:
+          type: number
+          format: double
+          description: When it was over, if that is known.
+        place:
+          $ref: "#/components/schemas/hearth.v1.Place"
+          description: Unset if the event concerns the whole service or workload.
+        workload:
+          type: string
+          description: Names the part of the service, such as a namespace, if it has several.
+        matchers:
+          type: array
+          items:
+            type: string
+          description: These select the workload and the place among the service's series, as in `pod="a"`.
+        otherProfileTypeIds:
+          type: array
+          items:
+            type: string
+          description: The other profile types that show the same incident.
     hearth.v1.ChangeExplanation:
       type: object
       description: "Explains how side B differs from side A in four fields: how much, where, the call
@@ -6354,9 +6351,8 @@ components:
       properties:
         profileTypeId:
           type: string
-          description: By default, each service is listed once for its CPU time. It is listed again for the
-            live heap, goroutines, lock waits or wall time if that type has a regression, with only
-            those events.
+          description: By default, each service is listed once for its CPU time. It is listed again for each
+            other type that has an anomaly or a regression, with only those events.
         labelSelector:
           type: string
           description: "Selects the fleet: the services that are analyzed together."
@@ -6389,6 +6385,9 @@ components:
         skipLevels:
           type: boolean
           description: Saves a query, for callers that need only the events. Every `level` is then 0.
+        skipPlaces:
+          type: boolean
+          description: Saves the queries for instances and endpoints, whose anomalies are then missing.
     hearth.v1.ListChangesResponse:
       type: object
       properties:
@@ -6434,36 +6433,6 @@ components:
           items:
             $ref: "#/components/schemas/hearth.v1.ServiceFinding"
           description: The newest come first.
-    hearth.v1.ListOutliersRequest:
-      type: object
-      properties:
-        labelSelector:
-          type: string
-          description: A matcher such as `pod="a"` picks among the outliers. Other matchers also select their
-            peers.
-        start:
-          type:
-            - string
-            - integer
-          format: int64
-        end:
-          type:
-            - string
-            - integer
-          format: int64
-    hearth.v1.ListOutliersResponse:
-      type: object
-      properties:
-        outliers:
-          type: array
-          items:
-            $ref: "#/components/schemas/hearth.v1.Outlier"
-          description: Within a service and profile type, the largest departure comes first.
-        comparedFromMs:
-          type: number
-          format: double
-          description: If the range has too many profiles for the time budget, instances were compared only
-            from this time on. Otherwise, it is 0.
     hearth.v1.ListProcessesRequest:
       type: object
       properties: {}
@@ -6815,37 +6784,6 @@ components:
           description: The address is empty if the distributors could not be discovered.
         problem:
           type: string
-    hearth.v1.Outlier:
-      type: object
-      properties:
-        serviceName:
-          type: string
-        profileTypeId:
-          type: string
-        label:
-          type: string
-          description: The label that names the instance, such as `pod`, and its value.
-        instance:
-          type: string
-        startMs:
-          type: number
-          format: double
-          description: The time in which its CPU time was high, or in which its heap grew.
-        endMs:
-          type: number
-          format: double
-        usualLevel:
-          type: number
-          format: double
-          description: For CPU time, its usual level and its mean in that time. For a heap, its level at both
-            ends.
-        level:
-          type: number
-          format: double
-        peerLevel:
-          type: number
-          format: double
-          description: The median level of its peers, measured like `level`.
     hearth.v1.OwnCode:
       type: object
       properties:
@@ -6878,6 +6816,30 @@ components:
         runtime:
           type: number
           format: double
+    hearth.v1.Place:
+      type: object
+      description: Some instances of a service, or one of its endpoints. An event's levels are then the
+        mean of these.
+      properties:
+        type:
+          type: string
+          description: '"instance", "new instance" or "endpoint".'
+        label:
+          type: string
+        values:
+          type: array
+          items:
+            type: string
+        peerLevel:
+          type: number
+          format: double
+          description: The level of the other instances at the same time, or that of the rest of the service.
+        points:
+          type: array
+          items:
+            type: number
+            format: double
+          description: The level of the first value over time, like `ServiceChanges.points`.
     hearth.v1.Process:
       type: object
       properties:

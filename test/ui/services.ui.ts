@@ -157,11 +157,12 @@ browserTest("rejected profiles are mentioned in the list and on the service's pa
 
 browserTest("a hot pod is named, and its sentence selects that pod and time", async (ui) => {
   const page = await ui.open("");
-  expect(await page.locator("tr:has(.outlier) .column-name a").allInnerTexts()).toEqual(["gateway"]);
-  await page.click(".outlier a");
+  expect(await page.locator("tr:has-text('on pod=') .column-name a").allInnerTexts()).toEqual(["gateway"]);
+  await page.getByRole("link", { name: /on pod=/u }).click();
   await settle(page);
   expect(paramOf(page, "q")).toMatch(/^pod="gateway-/u);
   expect(paramOf(page, "window")).toMatch(/^\d+-\d+$/u);
+  expect(paramOf(page, "baseline")).toMatch(/^\d+-\d+$/u);
   expect(await page.innerText(".peak-notice")).toMatch(/CPU rose .*Call path.*Verify/su);
 });
 

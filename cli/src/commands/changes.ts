@@ -23,7 +23,11 @@ export const run = defineCommand<SourceFlags & { limit: number }>({
         ? await reportChanges(sources.server, query)
         : await explainService(sources.server, { ...query, name });
     await context.terminal.show(report);
-    if (name !== undefined && report.suggestedFunction)
-      sources.suggestLines(report.suggestedSource ?? name, report.suggestedFunction);
+    const { suggestedFunction, suggestedSource = name, suggestedType: type } = report;
+    if (suggestedSource !== undefined && suggestedFunction)
+      (type ? new Sources({ ...flags, type }, context) : sources).suggestLines(
+        suggestedSource,
+        suggestedFunction,
+      );
   },
 });

@@ -312,6 +312,8 @@ export const ANOMALY = {
   minFactor: 1.5,
   /** A single busy minute is common. */
   minRiseMs: 2 * MINUTE_MS,
+  /** With fewer steps, a series has no level that it could depart from. */
+  minBaselineSteps: 3,
   /** A smaller rise or a fall of a service's total is listed once it has lasted `lastingMs`. */
   minLastingChange: { withRelease: 0.1, without: 0.12 },
   lastingMs: 15 * MINUTE_MS,

@@ -145,7 +145,13 @@ export async function explainService(server: Server, selection: Selection): Prom
     const own = await ServerSource.open(server, { name, range, type: anomaly.profileTypeId });
     const peak = await reportPeak(own, { ...periodsOf(anomaly, range), limit: TOP_CALLS });
     // The peak's caption would only repeat the anomaly.
-    return { ...peak, blocks: [...blocks, ...peak.blocks.slice(1)], data: { ...data, peak: peak.data } };
+    const suggestedType = own.type.id === source.type.id ? undefined : nameTypes([own.type.id]).join();
+    return {
+      ...peak,
+      suggestedType,
+      blocks: [...blocks, ...peak.blocks.slice(1)],
+      data: { ...data, peak: peak.data },
+    };
   }
   const { analysis, notes } = await analyzeForLists(source, { limit: TOP_CALLS });
   const { total, callCount } = analysis;

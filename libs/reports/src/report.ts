@@ -20,6 +20,8 @@ export interface Report<Data = object> {
    * The profiles in which to inspect that function, if they are fewer than those the user named.
    */
   readonly suggestedSource?: string;
+  /** Their profile type, if it is not the one that the user named. */
+  readonly suggestedType?: string | undefined;
   /** The result as JSON, with full names and exact values. */
   readonly data: Data;
 }

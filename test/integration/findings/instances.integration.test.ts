@@ -62,12 +62,12 @@ describe("an incident in one instance", () => {
   });
 
   it.each([
-    { service: "api", selector: 'pod="pod-7"', sign: "10× CPU", isShown: true },
+    { service: "api", selector: 'pod="pod-7"', sign: "CPU rose from 0.1 cores to 1 core", isShown: true },
     { service: "api", selector: 'pod="pod-7"', sign: "than its load explains", isShown: false },
     { service: "api", selector: "", sign: "`main.export` (+0.9 cores)", isShown: true },
-    { service: "api", selector: 'pod=~".*7"', sign: "10× CPU", isShown: true },
-    { service: "api", selector: 'pod!="pod-7"', sign: "its usual", isShown: false },
-    { service: "api", selector: 'pod="pod-1"', sign: "its usual", isShown: false },
+    { service: "api", selector: 'pod=~".*7"', sign: "CPU rose from 0.1 cores to 1 core", isShown: true },
+    { service: "api", selector: 'pod!="pod-7"', sign: "CPU rose", isShown: false },
+    { service: "api", selector: 'pod="pod-1"', sign: "CPU rose", isShown: false },
     { service: "index", selector: 'pod="pod-2"', sign: "The leak is in", isShown: true },
     { service: "index", selector: 'pod="pod-1"', sign: "The leak is in", isShown: false },
     { service: "shop", selector: 'version="2"', sign: "30%", isShown: true },
@@ -79,8 +79,8 @@ describe("an incident in one instance", () => {
 
   it("is named without a filter", async () => {
     const text = await ask("list_services", {});
-    expect(text).toContain("pod=pod-7 used 1.00 cores instead of its usual 0.10 cores");
-    expect(text).toContain("The live heap of pod=pod-2 grew from 5");
+    expect(text).toContain("CPU rose from 0.1 cores to 1 core on pod=pod-7");
+    expect(text).toMatch(/Live heap grew from 5\d MB to 6\d0 MB on pod=pod-2/u);
   });
 
   it("never becomes a stored finding", async () => {

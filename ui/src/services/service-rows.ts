@@ -10,9 +10,6 @@ import { linkTo } from "../address/router.ts";
 import { type ListedEvent, mostUrgent } from "../changes/listed-events.ts";
 import { MIN_CHANGE, type Overview, type ServiceInfo, type ServiceRow } from "./overview.ts";
 
-/** A change of this fraction, relative to the median of all services, gets the strongest color. */
-const FULL_COLOR_CHANGE = 0.35;
-
 const NO_CHANGES: Omit<ServiceChanges, "serviceName"> = {
   level: 0,
   activeMs: 0,
@@ -61,10 +58,9 @@ export function canCompare(rows: readonly ServiceChanges[]): boolean {
   return rows.some(({ previousLevel }) => previousLevel !== undefined);
 }
 
-/** Rates a service's change relative to the median of all services, from −1 (fell) to 1 (rose). */
-export function heatOf({ changeAgainstFleet = 0 }: ServiceChanges): number {
-  if (Math.abs(changeAgainstFleet) < MIN_CHANGE) return 0;
-  return Math.max(-1, Math.min(1, changeAgainstFleet / FULL_COLOR_CHANGE));
+/** Returns 1 if a service rose against the median of all services, -1 if it fell, and else 0. */
+export function directionOf({ changeAgainstFleet = 0 }: ServiceChanges): number {
+  return Math.abs(changeAgainstFleet) < MIN_CHANGE ? 0 : Math.sign(changeAgainstFleet);
 }
 
 /** Sorts by `name`, by use (`level`), or otherwise by the size of the change and then by use. */
@@ -176,7 +172,7 @@ function movementOf(row: ServiceRow): number {
   // Anomalies may have different units.
   if (event?.isAnomaly) return event.after.level / event.before.level;
   if (event) return Math.abs(event.after.level - event.before.level);
-  return heatOf(row) === 0 ? 0 : Math.abs(changeAgainstFleet * previousLevel);
+  return directionOf(row) === 0 ? 0 : Math.abs(changeAgainstFleet * previousLevel);
 }
 
 function sumOf(rows: readonly ServiceRow[], field: "level" | "previousLevel"): number {

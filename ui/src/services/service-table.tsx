@@ -27,7 +27,7 @@ import { LineLink, Sentence } from "../changes/finding-text.tsx";
 import { Sparkline } from "../chart/sparkline.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import { MIN_CHANGE, type LoadedOverview, type ServiceRow } from "./overview.ts";
-import { canCompare, groupTypes, heatOf, serviceLink } from "./service-rows.ts";
+import { canCompare, groupTypes, directionOf, serviceLink } from "./service-rows.ts";
 
 /** More rows would make typing in the search field sluggish. */
 const INITIAL_ROWS = 100;
@@ -171,10 +171,10 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
 
 function PeriodChange({ overview, row }: RowProps): VNode {
   const { level, previousLevel = 0, periodChange } = row;
-  const heat = heatOf(row);
+  const direction = directionOf(row);
   if (level === 0 && !row.typeIds.includes(row.typeId)) return <span class="quiet">stopped</span>;
   if (periodChange === undefined) return <span class="quiet hide-phone">no earlier data</span>;
-  if (heat === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">same</span>;
+  if (direction === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">same</span>;
   const amount = formatSigned(level - previousLevel, overview.type.formatShortLevel);
   // The "What happened" column already shows a percentage, and a second one would confuse.
   if (row.events.some(({ type }) => type !== "spike"))
@@ -186,7 +186,7 @@ function PeriodChange({ overview, row }: RowProps): VNode {
   // Color the number only if the service's own change and its change relative to the fleet (the
   // median of all services) have the same sign. For example, a service that fell less than the
   // fleet did stays gray.
-  const color = heat * periodChange > 0 ? (heat > 0 ? "more" : "less") : "quiet";
+  const color = direction * periodChange > 0 ? (direction > 0 ? "more" : "less") : "quiet";
   return (
     <span class={color}>
       <span class="hide-phone">{amount}</span> <span class="period-change">{formatChange(periodChange)}</span>

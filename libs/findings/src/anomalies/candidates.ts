@@ -11,7 +11,7 @@ import { findShifts, type FittedLine, isWarmingUp, noiseOf, overUsual, type Shif
 import {
   measure,
   pointsIn,
-  pointsOf,
+  pointsWithin,
   type Span,
   type Timeline,
   timelineOf,
@@ -25,7 +25,9 @@ export interface Series extends Omit<TimelineSource, "offset"> {
   readonly isGauge: boolean;
   /** See `CheckedKind`. */
   readonly minRise: number;
-  /** The noise of similar places, in case the series is too short to show its own. */
+  /** Whether lasting changes are looked for, however small the level is. */
+  readonly findsSmallShifts?: boolean;
+  /** The noise of similar places. It is absent if there are none. */
   readonly peersNoise?: number;
 }
 
@@ -44,24 +46,27 @@ export interface Candidate {
 
 /** A level is measured over the points around it whose fitted values are within this factor. */
 const SAME_LEVEL = Math.log(1.1);
-/** With fewer points, a line has no level that it could depart from. */
-const MIN_BASELINE_POINTS = 3;
 
 export function lineOf(series: Series): Timeline {
+  const { minRise, plainLevels, findsSmallShifts } = series;
   // The offset hides rises below `minRise`, but a small service's total may still shift lastingly.
-  return timelineOf({
-    ...series,
-    levels: series.plainLevels,
-    offset: Math.min(series.minRise / 2 || Infinity, mean(series.levels) / 10),
-  });
+  const leastOffset = mean(plainLevels) / 10;
+  const offset =
+    findsSmallShifts || minRise === 0 ? Math.min(minRise / 2 || Infinity, leastOffset) : minRise / 2;
+  return timelineOf({ ...series, levels: plainLevels, offset });
 }
 
 export function findCandidates(series: Series): Candidate[] {
   const timeline = lineOf(series);
-  const line = findShifts(timeline, Math.max(series.peersNoise ?? 0, noiseOf(timeline)), series.isGauge);
+  const { peersNoise } = series;
+  const isShort = timeline.values.length < pointsIn(timeline, ANOMALY.briefMs);
+  // In a short line, an anomaly would count as much of the noise.
+  const noise =
+    peersNoise !== undefined && isShort ? peersNoise : Math.max(peersNoise ?? 0, noiseOf(timeline));
+  const line = findShifts(timeline, noise, series.isGauge);
   const found = new Map<Shift, Candidate>();
   for (const shift of line.shifts) {
-    const own = shift.start >= MIN_BASELINE_POINTS ? shift : series.isGauge && afterFilling(line, shift);
+    const own = shift.start >= ANOMALY.minBaselineSteps ? shift : fromTheStart(line, shift, series);
     const undoes = shift.undoes && found.get(shift.undoes);
     if (own && !isWarmingUp(line, own)) found.set(shift, { ...candidateOf(line, own, series), undoes });
   }
@@ -78,62 +83,50 @@ export function mayRise({ plainLevels: levels, minRise }: Series): boolean {
   return false;
 }
 
-/** A new process fills its caches. So growth from the first point on counts only after a while. */
-function afterFilling(line: FittedLine, shift: Shift): Shift | undefined {
-  const base = pointsIn(line, MIN_LEAK_MS);
+/**
+ * A shift in the first points has no baseline, so it can only be a leak. A new process also fills its
+ * caches, so unless peers show how much that takes, its growth counts only after a while.
+ */
+function fromTheStart(line: FittedLine, shift: Shift, { isGauge, peersNoise }: Series): Shift | undefined {
+  const base = peersNoise === undefined ? pointsIn(line, MIN_LEAK_MS) : 0;
   const size = line.fitted[shift.settled]! - line.fitted[base]!;
-  return base < shift.settled && size > 0 ? { ...shift, baseline: [base], start: base + 1, size } : undefined;
+  const isLeak = isGauge && size > 0 && shift.settled - base > ANOMALY.minBaselineSteps;
+  return isLeak ? { ...shift, baseline: [base], start: base + 1, size } : undefined;
 }
 
 function candidateOf(line: FittedLine, shift: Shift, series: Series): Candidate {
-  const { isGauge, minRise } = series;
   const { baseline, start, settled, end, size, undoes } = shift;
-  const { values, noise } = line;
-  const { length } = values;
-  const hour = pointsIn(line, HOUR_MS, 6);
-  const top = topOf(line, shift);
   const isLarge = size >= Math.log(ANOMALY.minFactor);
-  const next = Math.min(end, line.shifts.find((each) => each.start > settled)?.start ?? end);
-  // The time of day soon outweighs a small shift, so its level is measured right after it.
-  const span = isLarge
-    ? sameLevel(line, top, { start: Math.max(start, top + 1 - hour), end: Math.min(end, top + hour) })
-    : { start: settled, end: Math.min(next, settled + hour) };
+  const span = isLarge ? spanAtTop(line, shift) : spanAfter(line, shift);
   const before = measure(line, baseline);
-  // A gauge may swing with the garbage in it, so a rise must also exceed its upper levels.
-  const recent = between(line.levels, start - hour, start);
-  const upper = isGauge ? median(recent.filter((level) => level >= median(recent))) : 0;
-  const after = { ...measure(line, pointsOf(span)), startMs: timeOf(line, Math.min(settled, span.start)) };
-
-  const from = mean(baseline.map((point) => values[point]!));
-  const raised = values.slice((start + Math.min(settled, top)) >> 1, end);
-  const error = noise * Math.sqrt(1 / baseline.length + 1 / raised.length);
-  const isClear =
-    after.level >= Math.max(ANOMALY.minFactor * Math.max(before.level, upper), before.level + minRise) &&
-    isLarge &&
-    mean(raised) - from >= ANOMALY.minSignificance * error;
+  const after = {
+    ...measure(line, pointsWithin(span)),
+    startMs: timeOf(line, Math.min(settled, span.start)),
+  };
+  const isClear = isLarge && isClearRise(line, shift, { before, after }, series);
 
   // A service with a short history needs less time, so that its changes can be reported early.
   const lasting = Math.min(
     pointsIn(line, ANOMALY.lastingMs, 3),
-    Math.max(3 * line.pointsPerProfile, Math.floor(length / 4)),
+    Math.max(3 * line.pointsPerProfile, Math.floor(line.values.length / 4)),
   );
   const isLasting =
     Math.min(start - baseline[0]!, end - settled) >= lasting &&
     (isClear || overUsual(line, shift, { start: baseline[0]!, end }) >= ANOMALY.minSignificance);
 
-  const middle = before.level + ANOMALY.endShare * (after.level - before.level);
-  const timeMs = widen(series, line.steps[start]!, -1, (level) => size > 0 && level >= middle);
-  const untilMs =
-    widen(series, line.steps[end - 1]!, 1, (level) => size > 0 && level >= middle) + line.grid.stepMs;
-  const isOver = end < length;
+  const isRaised = (level: number): boolean =>
+    size > 0 && level >= before.level + ANOMALY.endShare * gainOf({ before, after });
+  const timeMs = widen(series, line.steps[start]!, -1, isRaised);
+  const untilMs = widen(series, line.steps[end - 1]!, 1, isRaised) + line.grid.stepMs;
+  const isOver = end < line.values.length;
   const isBrief = isOver
     ? untilMs - timeMs <= ANOMALY.briefMs
     : !isLasting && untilMs - timeMs < ANOMALY.lastingMs;
-  const isGrowth = isGauge && size > 0 && settled - start >= MIN_BASELINE_POINTS;
+  const isGrowth = series.isGauge && settled - start >= ANOMALY.minBaselineSteps;
   const event: ChangeEvent = {
-    type: isGrowth && isLarge ? "leak" : isBrief && isLarge ? "spike" : "step",
+    type: isLarge && isGrowth ? "leak" : isLarge && isBrief ? "spike" : "step",
     timeMs,
-    totalChange: before.level > 0 ? after.level / before.level - 1 : 0,
+    totalChange: factorChange(before.level, after.level),
     before,
     after,
     isOver: isOver || undoes !== undefined,
@@ -141,6 +134,28 @@ function candidateOf(line: FittedLine, shift: Shift, series: Series): Candidate 
     ...(isOver && { endMs: untilMs }),
   };
   return { event, untilMs, isClear, isLasting };
+}
+
+function isClearRise(
+  line: FittedLine,
+  { baseline, start, settled, end }: Shift,
+  { before, after }: Pick<ChangeEvent, "before" | "after">,
+  { isGauge, minRise }: Series,
+): boolean {
+  // A gauge may swing with the garbage in it, so a rise must also exceed its upper levels.
+  const recent = between(line.levels, start - pointsIn(line, HOUR_MS), start);
+  const middle = median(recent);
+  const usual = Math.max(before.level, isGauge ? median(recent.filter((level) => level >= middle)) : 0);
+  if (after.level < Math.max(ANOMALY.minFactor * usual, before.level + minRise)) return false;
+  const { values } = line;
+  const others = values.toSpliced(start, end - start);
+  const noise =
+    others.length > 2 * ANOMALY.minBaselineSteps
+      ? Math.min(line.noise, noiseOf({ ...line, values: others }))
+      : line.noise;
+  const raised = values.slice((start + settled) >> 1, end);
+  const rise = mean(raised) - mean(baseline.map((point) => values[point]!));
+  return rise >= ANOMALY.minSignificance * noise * Math.sqrt(1 / baseline.length + 1 / raised.length);
 }
 
 /**
@@ -159,28 +174,39 @@ function widen(
   return grid.startMs + last * grid.stepMs;
 }
 
-/** Returns the point with a rise's present level, or with its highest one if it is over. */
-function topOf({ fitted, shifts }: FittedLine, { start, settled, end }: Shift): number {
-  // A further large rise is an anomaly of its own.
+/** The time of day soon outweighs a small shift, so its level is measured right after it. */
+function spanAfter(line: FittedLine, { settled, end }: Shift): Span {
+  const next = line.shifts.find(({ start }) => start > settled)?.start ?? end;
+  return { start: settled, end: Math.min(end, next, settled + pointsIn(line, HOUR_MS, 6)) };
+}
+
+/** Returns the points with a rise's present level, or with its highest one if it is over. */
+function spanAtTop(line: FittedLine, { start, settled, end }: Shift): Span {
+  const { fitted, shifts } = line;
   const isOver = end < fitted.length;
+  // A further large rise is an anomaly of its own.
   const next = shifts.find(
     (each) =>
       each.start > settled && each.size >= Math.log(ANOMALY.minFactor) && (isOver || each.end === end),
   );
-  const last = Math.min(end, next?.start ?? end) - 1;
-  const points = Array.from({ length: last + 1 - start }, (_, i) => start + i);
-  return isOver ? largest(points, (point) => fitted[point]!)! : last;
-}
-
-function sameLevel({ fitted }: FittedLine, point: number, limits: Span): Span {
-  const isSame = (other: number): boolean =>
-    other >= limits.start && other < limits.end && Math.abs(fitted[other]! - fitted[point]!) <= SAME_LEVEL;
-  let [start, end] = [point, point + 1];
-  while (isSame(start - 1)) start--;
-  while (isSame(end)) end++;
-  return { start, end };
+  const own = { start, end: Math.min(end, next?.start ?? end) };
+  const top = isOver ? largest(pointsWithin(own), (point) => fitted[point]!)! : own.end - 1;
+  const isSame = (point: number): boolean =>
+    point >= own.start &&
+    point < own.end &&
+    Math.abs(point - top) < pointsIn(line, HOUR_MS, 6) &&
+    Math.abs(fitted[point]! - fitted[top]!) <= SAME_LEVEL;
+  const span = { start: top, end: top + 1 };
+  while (isSame(span.start - 1)) span.start--;
+  while (isSame(span.end)) span.end++;
+  return span;
 }
 
 export function gainOf({ before, after }: Pick<ChangeEvent, "before" | "after">): number {
   return after.level - before.level;
+}
+
+/** Returns a change as a fraction of the old level, or 0 if there was nothing before. */
+export function factorChange(before: number, after: number): number {
+  return before > 0 ? after / before - 1 : 0;
 }

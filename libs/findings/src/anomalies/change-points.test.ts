@@ -1,11 +1,25 @@
-import { sum } from "@hearth/analysis/statistics";
+import { mean, sum } from "@hearth/analysis/statistics";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { findSegments, type Segment } from "./change-points.ts";
 
-function squaredError(values: readonly number[], { start, end, first, slope }: Segment): number {
-  return sum(values.slice(start, end).map((value, i) => (value - first - slope * i) ** 2));
+function costOf(values: readonly number[], { start, end, first, slope }: Segment, penalty: number): number {
+  const error = sum(values.slice(start, end).map((value, i) => (value - first - slope * i) ** 2));
+  return error + (slope === 0 ? 2 : 3) * penalty;
+}
+
+/** Returns the flat and the sloped line through all values. */
+function linesThrough(values: readonly number[]): Segment[] {
+  const middle = (values.length - 1) / 2;
+  const bestSlope =
+    sum(values.map((value, i) => value * (i - middle))) / sum(values.map((_, i) => (i - middle) ** 2));
+  return [0, bestSlope || 0].map((slope) => ({
+    start: 0,
+    end: values.length,
+    first: mean(values) - slope * middle,
+    slope,
+  }));
 }
 
 /** Tries every way to divide a series. */
@@ -13,8 +27,8 @@ function leastCost(values: readonly number[], penalty: number): number {
   if (values.length === 0) return 0;
   const costs = values.map((_, i) => {
     const head = values.slice(0, i + 1);
-    const [line] = findSegments(head, 1e9);
-    return squaredError(head, line!) + penalty + leastCost(values.slice(i + 1), penalty);
+    const own = Math.min(...linesThrough(head).map((line) => costOf(head, line, penalty)));
+    return own + leastCost(values.slice(i + 1), penalty);
   });
   return Math.min(...costs);
 }
@@ -34,7 +48,7 @@ describe("findSegments", () => {
         fc.array(fc.nat(9), { maxLength: 9 }),
         fc.integer({ min: 1, max: 20 }),
         (values, penalty) => {
-          const costs = findSegments(values, penalty).map((each) => squaredError(values, each) + penalty);
+          const costs = findSegments(values, penalty).map((each) => costOf(values, each, penalty));
           expect(sum(costs)).toBeCloseTo(leastCost(values, penalty));
         },
       ),

@@ -17,12 +17,13 @@ export interface Segment {
 }
 
 /**
- * Returns the segments with the least sum of squared errors, where each segment adds `penalty`.
+ * Returns the segments with the least sum of squared errors, where each parameter adds `penalty`. A
+ * flat line has two parameters, its start and its height. A slope is a third.
  *
  * @remarks It takes linear time if change points are frequent, and quadratic time if there are none.
  */
 export function findSegments(values: readonly number[], penalty: number): Segment[] {
-  const sums = new RunningSums(values);
+  const sums = new RunningSums(values, penalty);
   // `costs[i]` is the least cost of the first `i` points, whose last segment begins at `starts[i]`.
   const costs = new Float64Array(values.length + 1);
   const starts = new Int32Array(values.length + 1);
@@ -33,16 +34,16 @@ export function findSegments(values: readonly number[], penalty: number): Segmen
     let least = Infinity;
     for (let i = 0; i < candidateCount; i++) {
       const start = candidates[i]!;
-      const cost = (candidateCosts[i] = costs[start]! + sums.squaredError(start, end));
+      const cost = (candidateCosts[i] = costs[start]! + sums.cost(start, end));
       if (cost >= least) continue;
       least = cost;
       starts[end] = start;
     }
-    costs[end] = least + penalty;
-    // A start that is already worse than a change point here can never become the best one.
+    costs[end] = least + 2 * penalty;
+    // A start that is already worse than a further sloped line here can never become the best one.
     let keptCount = 0;
     for (let i = 0; i < candidateCount; i++)
-      if (candidateCosts[i]! <= least + penalty) candidates[keptCount++] = candidates[i]!;
+      if (candidateCosts[i]! <= least + 3 * penalty) candidates[keptCount++] = candidates[i]!;
     candidates[keptCount] = end;
     candidateCount = keptCount + 1;
   }
@@ -58,7 +59,10 @@ class RunningSums {
   /** Sums each value times its index. */
   readonly #products: Float64Array;
 
-  constructor(values: readonly number[]) {
+  readonly #slopePenalty: number;
+
+  constructor(values: readonly number[], slopePenalty: number) {
+    this.#slopePenalty = slopePenalty;
     this.#values = new Float64Array(values.length + 1);
     this.#squares = new Float64Array(values.length + 1);
     this.#products = new Float64Array(values.length + 1);
@@ -69,19 +73,25 @@ class RunningSums {
     }
   }
 
-  squaredError(start: number, end: number): number {
-    const count = end - start;
-    if (count <= 2) return 0;
+  /** Returns the squared error of the line, plus the penalty if it has a slope. */
+  cost(start: number, end: number): number {
     const sum = this.#values[end]! - this.#values[start]!;
-    const explained = (sum * sum) / count + this.#covariation(start, end) ** 2 / indexVariation(count);
-    return this.#squares[end]! - this.#squares[start]! - explained;
+    const flatError = this.#squares[end]! - this.#squares[start]! - (sum * sum) / (end - start);
+    return flatError - Math.max(0, this.#gainOfSlope(start, end) - this.#slopePenalty);
   }
 
   fit(start: number, end: number): Segment {
     const count = end - start;
-    const slope = count > 1 ? this.#covariation(start, end) / indexVariation(count) : 0;
+    const hasSlope = this.#gainOfSlope(start, end) > this.#slopePenalty;
+    const slope = hasSlope ? this.#covariation(start, end) / indexVariation(count) : 0;
     const mean = (this.#values[end]! - this.#values[start]!) / count;
     return { start, end, first: mean - (slope * (count - 1)) / 2, slope };
+  }
+
+  /** Returns how much a slope lowers the squared error. */
+  #gainOfSlope(start: number, end: number): number {
+    const covariation = this.#covariation(start, end);
+    return end - start > 1 ? (covariation * covariation) / indexVariation(end - start) : 0;
   }
 
   /** Sums each value times the distance of its index from the middle of the range. */

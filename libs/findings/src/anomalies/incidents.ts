@@ -10,7 +10,7 @@ import type { ChangeEvent } from "../changes/change-report.ts";
 import { ALLOCATIONS, CHECKED_KINDS, kindOf } from "../checked-types.ts";
 import { ANOMALY } from "../thresholds.ts";
 import { isCodeChange, isRegression } from "../verdicts.ts";
-import { gainOf } from "./candidates.ts";
+import { factorChange, gainOf } from "./candidates.ts";
 import type { PlacedAnomaly } from "./places.ts";
 
 export interface TypedEvent extends ChangeEvent {
@@ -165,7 +165,7 @@ function joinPlaces(all: readonly PlacedAnomaly[]): PlacedAnomaly {
     timeMs: Math.min(...all.map(({ timeMs }) => timeMs)),
     before,
     after,
-    totalChange: before.level > 0 ? after.level / before.level - 1 : 0,
+    totalChange: factorChange(before.level, after.level),
     place: { ...main.place, values: [...new Set(group.flatMap(({ place }) => place.values))] },
   };
 }

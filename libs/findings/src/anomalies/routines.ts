@@ -2,6 +2,7 @@
  * A rise that keeps coming and going is a routine, such as a scheduled job or the garbage in a heap.
  * We look for the other times in the measured levels, where even a rise that was cut short shows.
  */
+import type { TimeGrid } from "@hearth/analysis";
 import { between, median, present } from "@hearth/analysis/statistics";
 import { DAY_MS } from "@hearth/runtime/time-units";
 
@@ -44,10 +45,20 @@ export function findBesideRoutines(
     Math.ceil(2 * length + 2),
   )) {
     const isAlike = ANOMALY.minLikeness * Math.max(height / gain, (end - start - 1) / length) <= 1;
-    if (isAlike) plainLevels.fill(NaN, Math.max(0, start - 1), end + 1);
+    if (isAlike && !first.unusual.some((each) => isAllOf({ start, end }, each, series.grid)))
+      plainLevels.fill(NaN, Math.max(0, start - 1), end + 1);
   }
   const second = divided(findCandidates({ ...series, plainLevels }));
   return { unusual: second.unusual, routines: [...first.routines, ...second.routines] };
+}
+
+/** Tells whether a span has all of a clear rise. */
+function isAllOf(
+  { start, end }: Span,
+  { isClear, event, untilMs }: Candidate,
+  { startMs, stepMs }: TimeGrid,
+): boolean {
+  return isClear && event.timeMs >= startMs + (start - 1) * stepMs && untilMs <= startMs + (end + 1) * stepMs;
 }
 
 function isRoutine(
@@ -79,23 +90,30 @@ function isRoutine(
     Math.abs(Math.abs(other.start - start) * grid.stepMs - DAY_MS) <= ANOMALY.briefMs;
   // Rises that keep to a schedule don't explain one at another time.
   const irregular = others.filter((other) => !isOnSchedule({ start: other.start, end: other.start }, others));
-  const due = { start: start - median(others.map((other) => other.end - other.start)) / 2, end };
+  // A run may be only a part of the rise, for example if it follows a warm-up.
+  const runLength = median(others.map((other) => other.end - other.start));
+  const due = { start: start - runLength / 2, end: Math.max(start, end - runLength) };
   return isOnSchedule(due, others) || irregular.length + 1 >= ANOMALY.routineCount || others.some(isDaily);
 }
 
-/** Tells whether a rise that starts within `span` makes three evenly spaced ones with two others. */
+/**
+ * Tells whether a rise that starts within `span` continues the spacing of two others. A run may have
+ * been too low to count, so one or two can be missing in between.
+ */
 function isOnSchedule(span: Span, others: readonly Span[]): boolean {
   const starts = others.map(({ start }) => start).filter((start) => start < span.start || start > span.end);
   // The start of each of the three may be off by a step.
   const isDue = (step: number): boolean => step >= span.start - 2 && step <= span.end + 2;
   const gaps = starts.slice(1).map((next, i) => next - starts[i]!);
-  return gaps.some((gap, i) => {
-    // A run is missing in the middle only if no two other runs are as far apart.
-    const lacksMiddle = gaps.every((other, j) => j === i || Math.abs(other - gap) > 4);
-    return (
-      isDue(starts[i]! - gap) || isDue(starts[i]! + 2 * gap) || (lacksMiddle && isDue(starts[i]! + gap / 2))
-    );
-  });
+  // A run is missing in the middle only if no two other runs are as far apart.
+  const lacksMiddle = (i: number): boolean => gaps.every((gap, j) => j === i || Math.abs(gap - gaps[i]!) > 4);
+  return starts.some(
+    (first, i) =>
+      (i < gaps.length && lacksMiddle(i) && isDue(first + gaps[i]! / 2)) ||
+      starts
+        .slice(i + 1, i + 3)
+        .some((second) => [-2, -1, 2, 3].some((k) => isDue(first + k * (second - first)))),
+  );
 }
 
 /** Joins the spans that overlap, and sorts them. */

@@ -4,7 +4,7 @@
  * the stages of a rollout. A shift is over once most of it has been taken back. All sizes are
  * natural logarithms of factors, so 0.69 is a doubling.
  */
-import { largest, median } from "@hearth/analysis/statistics";
+import { deviation, largest, median } from "@hearth/analysis/statistics";
 import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import { ANOMALY } from "../thresholds.ts";
@@ -36,10 +36,10 @@ export interface FittedLine extends Timeline {
 }
 
 /**
- * The Schwarz criterion charges 3 for a line: for its start, its height and its slope. Real load also
- * wanders, which would pass for further lines, so we charge twice as much.
+ * The Schwarz criterion charges each parameter the noise's variance times the logarithm of the number
+ * of points. Real load also wanders, which would pass for further lines, so we charge twice as much.
  */
-const PENALTY = 6;
+const PENALTY = 2;
 /** A move that is this many times slower than its neighbor is a drift. */
 const MIN_SPEED_RATIO = 8;
 /** Even a steady program varies this much. Without this floor, any wiggle would be a change. */
@@ -56,7 +56,8 @@ export function noiseOf({ values, pointsPerProfile }: Timeline): number {
     Math.abs(value - values[i]!),
   ).sort();
   const noise = sizes[Math.floor(sizes.length / 3)]! / THIRD_OF_DIFFERENCES;
-  return Math.max(MIN_NOISE, noise * Math.sqrt(pointsPerProfile) || 0);
+  // In a short line, one spike touches most pairs, but few points.
+  return Math.max(MIN_NOISE, Math.min(noise, deviation(values)) * Math.sqrt(pointsPerProfile) || 0);
 }
 
 /** Returns a timeline's fitted lines and its shifts, oldest first. */

@@ -71,18 +71,25 @@ export function measure(line: Timeline, points: readonly number[]): MeasuredPeri
   };
 }
 
-export function pointsOf({ start, end }: Span): number[] {
+export function pointsWithin({ start, end }: Span): number[] {
   return Array.from({ length: end - start }, (_, i) => start + i);
 }
 
-/** Returns the mean of a level that is given for each step of `grid`, or NaN if it is unknown. */
-export function meanDuring(
+type Period = Omit<MeasuredPeriod, "level">;
+
+/** Picks the steps that overlap a period from a level that is given for each step of `grid`. */
+export function levelsDuring(
   levels: readonly number[],
   grid: TimeGrid,
-  { startMs, endMs }: Omit<MeasuredPeriod, "level">,
-): number {
+  { startMs, endMs }: Period,
+): number[] {
   const stepOf = (timeMs: number): number => (timeMs - grid.startMs) / grid.stepMs;
-  return mean(between(levels, Math.floor(stepOf(startMs)), Math.ceil(stepOf(endMs))));
+  return between(levels, Math.floor(stepOf(startMs)), Math.ceil(stepOf(endMs)));
+}
+
+/** Returns the mean of {@link levelsDuring}, or NaN if none of them is known. */
+export function meanDuring(levels: readonly number[], grid: TimeGrid, period: Period): number {
+  return mean(levelsDuring(levels, grid, period));
 }
 
 /**

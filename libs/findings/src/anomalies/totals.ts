@@ -28,7 +28,9 @@ export interface TotalChanges {
 
 /** Totals cannot tell whether a release is responsible, so these events never blame one. */
 export function findInTotal(total: Total): TotalChanges {
-  const { unusual = [], routines = [] } = total.trend || mayRise(total) ? findBesideRoutines(total) : {};
+  const findsSmallShifts = total.trend !== undefined;
+  const { unusual = [], routines = [] } =
+    findsSmallShifts || mayRise(total) ? findBesideRoutines({ ...total, findsSmallShifts }) : {};
   const eventOf = ({ event }: Candidate): ChangeEvent =>
     withRelease(event.isAnomaly && followsLoad(event, total) ? { ...event, isAnomaly: false } : event, total);
   const hasMoved = (each: Candidate): boolean => isBeyondFleet(eventOf(each), total);

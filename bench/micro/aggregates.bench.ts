@@ -1,6 +1,6 @@
 import { indexServices, reportTopFunctions, sumFunctions, totalsOf } from "@hearth/analysis";
-import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import { decodeAggregates } from "@hearth/analysis/queries";
+import { ENDPOINT_LABELS } from "@hearth/labels/identity";
 import { bench, group } from "mitata";
 
 import type { LeafQuery } from "../../services/query-backend/src/leaf/leaf-request.ts";

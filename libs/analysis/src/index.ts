@@ -83,6 +83,7 @@ export {
   type FunctionTree,
 } from "./names/identify-functions.ts";
 export { idleFrames, isIdleFrame } from "./names/idle-frames.ts";
+export { frameRoleOf, isIdleState, stateAfter } from "./names/idle-threads.ts";
 export type { Origin } from "./names/known-code.ts";
 export { applicationOf, type OwnCode, type OwnCodeHints } from "./names/own-code.ts";
 export { stepFor } from "./usage/range-level.ts";

@@ -33,6 +33,7 @@ export function copyRows(sources: readonly RowColumns[], rowOrder: RowOrder, mem
   const durationNanos = memory.float64(count);
   const firstTimeMs = sources.some((from) => from.firstTimeMs) && memory.float64(count);
   const sender = sources.some((from) => from.sender) && memory.uint32(count);
+  const idle = sources.some((from) => from.idle) && memory.float64(count);
   for (let to = 0; to < count; to++) {
     const index = order[to]!;
     const from = sources[kept.source[index]!]!;
@@ -47,6 +48,7 @@ export function copyRows(sources: readonly RowColumns[], rowOrder: RowOrder, mem
     period[to] = from.period[row]!;
     durationNanos[to] = from.durationNanos[row]!;
     if (sender) sender[to] = from.sender?.[row] ?? 0;
+    if (idle) idle[to] = from.idle?.[row] ?? 0;
   }
   return {
     count,
@@ -59,6 +61,7 @@ export function copyRows(sources: readonly RowColumns[], rowOrder: RowOrder, mem
     period,
     durationNanos,
     ...(sender && { sender }),
+    ...(idle && { idle }),
     ...(firstTimeMs && { firstTimeMs }),
     ...(sources.some(({ summed }) => summed) && { summed: copyCounts(sources, rowOrder, memory) }),
   };

@@ -31,12 +31,12 @@ const NO_DOUBLES = new Float64Array(0);
  */
 export function encodeProfileColumns(columns: ProfileColumns): Uint8Array<ArrayBuffer> {
   const { rows, samples, symbols } = columns;
-  return pack([...rowColumnsOf(columns), ...stackColumnsOf(samples, symbols), ...summedColumnsOf(rows)]);
+  return pack([...rowColumnsOf(columns), ...stackColumnsOf(samples, symbols), ...optionalColumnsOf(rows)]);
 }
 
 /** Like {@link encodeProfileColumns}, but leaves out the samples and symbols. */
 export function encodeProfileRows(columns: ProfileRows): Uint8Array {
-  return pack([...rowColumnsOf(columns), ...summedColumnsOf(columns.rows)]);
+  return pack([...rowColumnsOf(columns), ...optionalColumnsOf(columns.rows)]);
 }
 
 function pack(parts: readonly Column[]): Uint8Array<ArrayBuffer> {
@@ -78,7 +78,7 @@ export function decodeProfileColumns(bytes: Uint8Array): ProfileColumns {
   const rows = readRows(reader);
   const samples = readSamples(reader);
   const symbols = readSymbols(reader);
-  const columns = { series, rows: withSummedCounts(rows, reader), samples, symbols };
+  const columns = { series, rows: withOptionalColumns(rows, reader), samples, symbols };
   checkSymbols(symbols);
   checkRows(columns);
   checkLength("rows.first_sample", rows.firstSample[rows.count]!, samples.count);
@@ -94,7 +94,7 @@ export function decodeProfileColumns(bytes: Uint8Array): ProfileColumns {
 export function decodeProfileRows(bytes: Uint8Array): ProfileRows {
   const reader = new ColumnReader(bytes);
   const series = decodeSeries(reader.bytes());
-  const columns = { series, rows: withSummedCounts(readRows(reader), reader) };
+  const columns = { series, rows: withOptionalColumns(readRows(reader), reader) };
   checkRows(columns);
   return columns;
 }
@@ -152,16 +152,18 @@ function stackColumnsOf(samples: SampleColumns, symbols: Symbols): readonly Colu
   ];
 }
 
-function summedColumnsOf({ summed }: RowColumns): readonly Column[] {
-  return summed ? [summed.rowProfiles, summed.setProfiles] : [];
+/** Lists the last three columns, without those at the end that the rows don't have. */
+function optionalColumnsOf({ summed, idle }: RowColumns): readonly Column[] {
+  const counts = [summed?.rowProfiles ?? NO_BYTES, summed?.setProfiles ?? NO_BYTES];
+  return idle ? [...counts, idle] : summed ? counts : [];
 }
 
-/** Reads the last two columns, which exist only if some rows are sums of several profiles. */
-function withSummedCounts(rows: RowColumns, reader: ColumnReader): RowColumns {
+function withOptionalColumns(rows: RowColumns, reader: ColumnReader): RowColumns {
   if (reader.isAtEnd) return rows;
   const summed = { rowProfiles: reader.uint32(), setProfiles: reader.uint32() };
+  const idle = reader.isAtEnd ? undefined : reader.float64();
   if (!reader.isAtEnd) throw new DataLossError("profile columns: too many columns");
-  return { ...rows, summed };
+  return { ...rows, ...(summed.rowProfiles.length > 0 && { summed }), ...(idle && { idle }) };
 }
 
 function readRows(reader: ColumnReader): RowColumns {
@@ -231,6 +233,8 @@ function checkRows({ series, rows }: ProfileRows): void {
   checkLength("rows.time_rest_nanos", rows.timeRestNanos.length, count);
   checkLength("rows.profile_id", rows.profileId.length, count * 16);
   checkExact("rows.total", rows.total, count);
+  checkLength("rows.idle", rows.idle?.length ?? count, count);
+  checkIntegers("rows.idle", rows.idle ?? NO_DOUBLES, 2 ** 64);
   checkLength("rows.period", rows.period.length, count);
   checkIntegers("rows.period", rows.period, 2 ** 64);
   checkLength("rows.duration_nanos", rows.durationNanos.length, count);

@@ -45,6 +45,11 @@ export interface RowColumns {
   /** The sum of each row's sample values. */
   readonly total: ExactColumn;
   /**
+   * The part of the total in which threads waited for work. It is 0 or absent unless the profile
+   * type measures waiting, and may be rounded above 2^53.
+   */
+  readonly idle?: Float64Array | undefined;
+  /**
    * Offsets into the sample columns, with `count + 1` entries. The samples of row `i` are in the
    * range `[firstSample[i], firstSample[i + 1])`.
    */

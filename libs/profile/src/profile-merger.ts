@@ -98,7 +98,7 @@ function usedStacktraces({ rows, samples }: ProfileColumns, kept: Uint32Array, m
 
 /** Returns rows that share no memory with the given ones. */
 export function copyOfRows(rows: RowColumns, memory: Memory): RowColumns {
-  const { sender, summed, firstTimeMs } = rows;
+  const { sender, idle, summed, firstTimeMs } = rows;
   return {
     count: rows.count,
     series: copied(rows.series, memory),
@@ -110,6 +110,7 @@ export function copyOfRows(rows: RowColumns, memory: Memory): RowColumns {
     period: copied(rows.period, memory),
     durationNanos: copied(rows.durationNanos, memory),
     ...(sender && { sender: copied(sender, memory) }),
+    ...(idle && { idle: copied(idle, memory) }),
     ...(firstTimeMs && { firstTimeMs: copied(firstTimeMs, memory) }),
     ...(summed && {
       summed: {

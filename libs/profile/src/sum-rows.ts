@@ -192,15 +192,17 @@ export function sumRowColumns(
     timeRestNanos[to] = rows.timeRestNanos[row]!;
   }
   const total = new ExactSums(count, memory);
+  const idle = rows.idle && memory.float64(count);
   const period = memory.float64(count);
   const durationNanos = memory.float64(count);
   for (let row = 0; row < rows.count; row++) {
     const to = groups.target[row]!;
     total.add(to, rows.total.low[row]!, rows.total.high?.[row]);
+    if (idle) idle[to]! += rows.idle![row]!;
     durationNanos[to] = Math.min(durationNanos[to]! + rows.durationNanos[row]!, MAX_NANOS);
     period[to] = Math.max(period[to]!, rows.period[row]!);
   }
-  const sums = { count, timeMs, timeRestNanos, period, durationNanos };
+  const sums = { count, timeMs, timeRestNanos, period, durationNanos, ...(idle && { idle }) };
   return { ...sums, total: { low: total.low, high: total.high }, ...identify(input, groups, memory) };
 }
 

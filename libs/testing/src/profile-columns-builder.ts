@@ -13,6 +13,8 @@ export interface RowSketch {
   readonly durationMs?: number;
   /** By default, each series is a sender of its own. */
   readonly sender?: number;
+  /** The part of the total that ingest has found to be idle. */
+  readonly idle?: number;
   /** The last three bytes of the profile ID, whose others are zero. `sketchRows` returns one. */
   readonly id: number;
   readonly samples: readonly SampleOfRow[];
@@ -58,6 +60,7 @@ export function buildProfileColumns(rows: readonly RowSketch[]): ProfileColumns 
       firstSample: firstSamples(rows),
       period: new Float64Array(rows.length).fill(1),
       durationNanos: Float64Array.from(rows, ({ durationMs = 15_000 }) => durationMs * 1e6),
+      ...(rows.some(({ idle }) => idle) && { idle: Float64Array.from(rows, ({ idle = 0 }) => idle) }),
       ...(rows.some(({ sender }) => sender) && {
         sender: Uint32Array.from(rows, ({ sender = 0 }) => sender),
       }),

@@ -1,21 +1,5 @@
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
-/** The labels that can name the kind of request that a sample worked for. */
-export const ENDPOINT_LABELS: readonly string[] = [
-  "span_name",
-  "span.name",
-  "endpoint",
-  "http_route",
-  "http.route",
-  "route",
-  "handler",
-  "controller",
-  "rpc_method",
-  "rpc.method",
-  "grpc_method",
-  "transaction",
-];
-
 /**
  * An aggregate is the sum of the profiles that one group of instances (such as pods) recorded in
  * one time bucket. In a query backend's report, this label holds the number of that group.

@@ -1,13 +1,15 @@
 /*
- * A thread that waits for work and one that waits for a database end in the same system call. So we
- * never go by the wait itself, only by the frames in which runtimes and servers wait for work.
+ * Names the frames in which runtimes and servers wait for work. That is all we can go by in a tree
+ * of any type. For the types that measure waiting, `idle-threads.ts` has the whole rule.
  */
 import type { CallNodes } from "../weighted-call-tree.ts";
 
 /** These frames and everything that they call are idle. */
 const IDLE = endsWithAny(String.raw`\(idle\) Non.JS.threads.activity ThreadPoolExecutor\.getTask
-  ForkJoinPool\.awaitWork idleJobPoll reservedWait ManagedSelector\.select NioEventLoop\.select
-  EpollEventLoop\.epollWait\w* ServerSocket(?:ChannelImpl)?\.accept StandardServer\.await
+  ForkJoinPool\.awaitWork idleJobPoll reservedWait ReservedThread\.waitForTask
+  ManagedSelector\.select Nio(?:EventLoop|IoHandler)\.select
+  Epoll(?:EventLoop|IoHandler)\.epollWait\w* SingleThreadEventExecutor\.takeTask TaskRunner\.awaitTaskToRun
+  ServerSocket(?:ChannelImpl)?\.accept StandardServer\.await
   ReferenceQueue\.remove waitForReferencePendingList CompileQueue::get WatcherThread::sleep
   os::signal_wait CallJavaMainInNewThread Threads::destroy_vm SyncWorker\.wait Arbiter\.sleep
   Profiler::timerLoop`);
@@ -18,6 +20,11 @@ const LOOP = endsWithAny(String.raw`futures/thread\.py:_worker ThreadedTaskDispa
   NioEndpoint\$Poller\.run VMThread::(?:run|loop) (?:GangWorker|WorkerThread)::(?:run|loop) (?<=::)run_service
   (?<=::)(?:sweeper_loop|(?:service|notification|monitor_deflation)_thread_entry)`);
 const WAIT = /[.:](?:wait\w{0,40}|select|sleep\w{0,40})$/u;
+
+/** Tells whether one of the loops above waits for work if it calls this function. */
+export function isWaitOfLoop(name: string): boolean {
+  return WAIT.test(name);
+}
 
 /** Tells whether a function is one in which threads wait for work. */
 export function isIdleFrame(name: string): boolean {
@@ -44,13 +51,13 @@ export function idleFrames(
   if (!kinds.some(Boolean)) return frames;
   for (let node = 1; node < frames.length; node++) {
     const above = parent[node]!;
-    const isWork = kinds[name[above]!] === "loop" && !WAIT.test(names[name[node]!]!);
+    const isWork = kinds[name[above]!] === "loop" && !isWaitOfLoop(names[name[node]!]!);
     frames[node] = (isWork ? 0 : frames[above]!) || (kinds[name[node]!] ? node : 0);
   }
   return frames;
 }
 
 /** Builds a pattern that matches any of the space-separated alternatives at the end of a name. */
-function endsWithAny(alternatives: string): RegExp {
+export function endsWithAny(alternatives: string): RegExp {
   return new RegExp(`(?:^|[./:])(?:${alternatives.split(/\s+/u).join("|")})$`, "u");
 }

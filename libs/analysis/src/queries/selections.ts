@@ -47,6 +47,8 @@ export interface SampleSelector {
   readonly traceIds: Id[];
   /** Also looks for the IDs in the labels of series, not only where IDs are usually stored. */
   readonly idsInLabels: true;
+  /** Leaves out the threads that wait for work. */
+  readonly withoutIdle?: boolean;
 }
 
 /**

@@ -21,6 +21,11 @@ export interface UsageQuery {
   readonly countsValues?: boolean;
   /** If set, only the selected samples are measured, in the profiles that have any. */
   readonly selector?: Partial<SampleSelector> | undefined;
+  /**
+   * Whether to leave out idle threads, from the types that measure waiting. Rows and their sums
+   * store their idle part, so this reads no samples. A profile still counts if all of it is idle.
+   */
+  readonly withoutIdle?: boolean;
 }
 
 /** Levels are per second, so with this divisor, a level equals its total. */

@@ -140,13 +140,17 @@ export class SectionReader {
     return count;
   }
 
+  get isAtEnd(): boolean {
+    return this.#input.position === this.#input.bytes.length;
+  }
+
   /**
    * Checks that the whole section has been read.
    *
    * @throws {DataLossError} if any bytes are left over.
    */
   end(): void {
-    if (this.#input.position !== this.#input.bytes.length) {
+    if (!this.isAtEnd) {
       throw new DataLossError(`block: section has the wrong length: section=${this.#section}`);
     }
   }

@@ -58,6 +58,7 @@ export function encodeProfiles(stored: StoredRows): Uint8Array {
     { name: "duration_ns", data: rows.durationNanos, encoding: "RLE_DICTIONARY" },
   ];
   if (rows.total.high) columns.push({ name: "total_high", data: rows.total.high, encoding: "PLAIN" });
+  if (rows.idle) columns.push({ name: "idle", data: rows.idle, encoding: "PLAIN" });
   if (rows.sender) columns.push({ name: "sender", data: asInt32(rows.sender), encoding: "RLE_DICTIONARY" });
   const spansMs = rows.firstTimeMs?.map((firstMs, row) => rows.timeMs[row]! - firstMs);
   if (spansMs) columns.push({ name: "span_ms", data: new Int32Array(spansMs), encoding: "PLAIN" });
@@ -157,6 +158,7 @@ function rowsOf(columns: ParquetColumns, firstSample: Uint32Array, period: Float
     firstSample,
     period,
     durationNanos: float64(columns, "duration_ns"),
+    ...(columns.has("idle") && { idle: float64(columns, "idle") }),
     ...(columns.has("sender") && { sender: asUint32(int32(columns, "sender")) }),
     ...(columns.has("row_profiles") && {
       summed: {

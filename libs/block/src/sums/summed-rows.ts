@@ -59,6 +59,7 @@ interface Sum {
   /** The total is `high * WORD + low`. */
   low: number;
   high: number;
+  idle: number;
   /** The number of profiles, in which one with several rows counts once per row. */
   rowProfiles: number;
   durationSumMs: number;
@@ -145,6 +146,7 @@ export class RowSummer {
       const low = sum.low + rows.total.low[row]!;
       sum.low = low < WORD ? low : low - WORD;
       sum.high += (rows.total.high?.[row] ?? 0) + Number(low >= WORD);
+      sum.idle += rows.idle?.[row] ?? 0;
       sum.rowProfiles += profilesInRow(rows, row);
       sum.durationSumMs += profilesInRow(rows, row) * effectiveDurationMs;
       if (isGauge) sum.area += effectiveDurationMs * rows.total.low[row]!;
@@ -183,6 +185,7 @@ export class RowSummer {
       firstTimeMs: Float64Array.from(sums, ({ firstMs }) => firstMs),
       sender: Uint32Array.from(sums, (sum) => (sum.stampsEnd ? STAMPS_END : 0)),
       total,
+      ...(sums.some(({ idle }) => idle > 0) && { idle: Float64Array.from(sums, ({ idle }) => idle) }),
       durationNanos: Float64Array.from(
         sums,
         (sum, row) => (1e6 * sum.durationSumMs * rowProfiles[row]!) / sum.rowProfiles,
@@ -246,6 +249,7 @@ function emptySum(series: number, isStampedAtEnd: boolean): Sum {
     lastMs: -Infinity,
     low: 0,
     high: 0,
+    idle: 0,
     rowProfiles: 0,
     durationSumMs: 0,
     area: 0,

@@ -2,6 +2,7 @@
  * Encodes the block sections `minutes` and `hours`, which hold the total of each series per minute
  * or hour. Both have the same format.
  */
+import { WORD } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import {
@@ -136,6 +137,10 @@ export function encodeSummedRows(
   writer.uint(hashes.length);
   for (const [i, hash] of hashes.entries())
     writer.integer((HASH_RANGE + hash - (hashes[i - 1] ?? hashPrefixOf(minTimeMs))) % HASH_RANGE);
+  if (rows.idle) {
+    column((row) => rows.idle![row]! % WORD);
+    column((row) => Math.floor(rows.idle![row]! / WORD));
+  }
   return { kind, raw: writer.written(), compression: "normal" };
 }
 
@@ -172,6 +177,7 @@ export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedP
     sender: new Uint32Array(column()),
   };
   const hashes = column(reader.count());
+  const idle = reader.isAtEnd ? undefined : column().map((low) => low + WORD * reader.integer());
   reader.end();
 
   const [ids, fingerprints] = [
@@ -192,7 +198,7 @@ export function decodeSummedRows(bytes: Uint8Array, { kind, minTimeMs }: SummedP
   }
   for (let i = 0, hash = hashPrefixOf(minTimeMs); i < hashes.length; i++)
     hashes[i] = hash = (hash + hashes[i]!) % HASH_RANGE;
-  return { index, rows, droppedLabels, hashes };
+  return { index, rows: idle ? { ...rows, idle } : rows, droppedLabels, hashes };
 }
 
 function previousMs({ series, timeMs }: RowColumns, row: number, minTimeMs: number): number {

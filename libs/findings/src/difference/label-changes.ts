@@ -6,10 +6,15 @@
  * growth and its size (Kullback and Leibler, "On Information and Sufficiency", 1951).
  */
 import { compareText } from "@hearth/analysis";
-import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import { largest, sum } from "@hearth/analysis/statistics";
 import type { LabelTally } from "@hearth/analysis/usage";
-import { CLASS_LABEL, INSTANCE_LABELS, OVERFLOW_VALUE, THREAD_LABEL } from "@hearth/labels/identity";
+import {
+  ENDPOINT_LABELS,
+  CLASS_LABEL,
+  INSTANCE_LABELS,
+  OVERFLOW_VALUE,
+  THREAD_LABEL,
+} from "@hearth/labels/identity";
 
 import type { LabelChange } from "../explanation.ts";
 import { oriented } from "../regressions/call-sums.ts";

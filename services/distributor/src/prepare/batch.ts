@@ -1,3 +1,4 @@
+import { withIdleParts } from "@hearth/analysis/idle";
 import { labelValue } from "@hearth/labels";
 import { isGauge } from "@hearth/labels/known-types";
 import { encodeProfileColumns, withSourceVersion, type ProfileColumns } from "@hearth/profile";
@@ -60,7 +61,7 @@ export function encodeBatches(
       minTimeMs: profile.rows.timeMs.reduce((a, b) => Math.min(a, b)),
       maxTimeMs: profile.rows.timeMs.reduce((a, b) => Math.max(a, b)),
       buildIds: unsymbolizedBuildIds(profile.symbols),
-      columns: encodeProfileColumns(withSourceVersion(profile)),
+      columns: encodeProfileColumns(withSourceVersion(withIdleParts(profile))),
     }));
 }
 

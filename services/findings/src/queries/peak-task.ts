@@ -1,4 +1,3 @@
-import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import {
   decodeUsage,
   oneStep,
@@ -18,6 +17,7 @@ import {
 } from "@hearth/findings/peak-sides";
 import { choosePeriods, gridAround, type Period } from "@hearth/findings/periods";
 import { formatProfileType, parseProfileType, parseSelector } from "@hearth/labels";
+import { ENDPOINT_LABELS } from "@hearth/labels/identity";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ExplainPeakRequest } from "@hearth/proto/hearth/v1";
 

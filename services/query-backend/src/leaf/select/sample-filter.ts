@@ -1,6 +1,8 @@
 import { create } from "@bufbuild/protobuf";
+import { isIdleState } from "@hearth/analysis";
 import { type ExactColumn, WORD } from "@hearth/columns";
 import type { SeriesIndex } from "@hearth/labels";
+import type { RowColumns } from "@hearth/profile";
 import {
   type SampleSelector,
   SampleSelectorSchema,
@@ -25,9 +27,12 @@ export class SampleFilter {
   readonly #tests: StackTest[] = [];
   /** Caches the result of `stacks`, because all pages of a dataset have the same stack traces. */
   readonly #kept = new WeakMap<object, Uint8Array>();
+  /** Finds the idle threads, if they are left out and the query reads samples. */
+  readonly #threads: StackMatcher | undefined;
   #matchedTotal = 0;
 
-  constructor(selector: SampleSelector | undefined, tables: SharedTables) {
+  /** @param use.sumsRows - whether the query needs no more than the total of each row. */
+  constructor(selector: SampleSelector | undefined, tables: SharedTables, use = { sumsRows: false }) {
     this.selector = selector ?? ALL_SAMPLES;
     const { spanIds, traceIds, callSite, withFunctions, withoutFunctions, frameFilter } = this.selector;
     const hasSpans = spanIds.length + traceIds.length > 0;
@@ -44,7 +49,9 @@ export class SampleFilter {
     if (callSite.length > 0)
       this.#tests.push({ matcher: StackMatcher.startingWith(callSite, tables), wanted: callSite.length });
     if (frameFilter) this.#tests.push(...frameTests(frameFilter, tables));
-    this.needs = { samples: hasSpans, calls: this.#tests.length > 0 };
+    if (this.selector.withoutIdle && (!use.sumsRows || hasSpans || this.#tests.length > 0))
+      this.#threads = StackMatcher.threadStates(tables);
+    this.needs = { samples: hasSpans, calls: this.#tests.length > 0 || this.#threads !== undefined };
     this.dropsSamples = readsSamples(this.needs);
   }
 
@@ -66,6 +73,16 @@ export class SampleFilter {
     return rows ? selectProfiles(rows, selected, profileIds, labeled) : selected;
   }
 
+  /** Returns the rows with the totals that pass, unless the filter {@link dropsSamples}. */
+  totals(rows: RowColumns, selected: Uint32Array): RowColumns {
+    const { idle, total } = rows;
+    if (!idle || !this.selector.withoutIdle || this.dropsSamples) return rows;
+    const low = new Float64Array(rows.count);
+    for (const row of selected)
+      low[row] = Math.max(0, total.low[row]! + WORD * (total.high?.[row] ?? 0) - idle[row]!);
+    return { ...rows, total: { low, high: undefined } };
+  }
+
   /** Returns a 1 for each stack trace of the dataset that passes, or undefined if all do. */
   stacks({ calls }: Pick<Selection, "calls">): Uint8Array | undefined {
     if (!calls || !this.needs.calls) return undefined;
@@ -75,6 +92,8 @@ export class SampleFilter {
       const found = matcher.of(calls);
       for (let i = 0; i < kept.length; i++) kept[i]! &= found[i] === wanted ? 1 : 0;
     }
+    const states = this.#threads?.of(calls);
+    if (states) for (let i = 0; i < kept.length; i++) if (isIdleState(states[i]!)) kept[i] = 0;
     this.#kept.set(calls, kept);
     return kept;
   }

@@ -205,15 +205,16 @@ async function visibleSums(
       : sharesFrom(detailed, ranges, { sums, intervalMs: source.isRollup ? HOUR_MS : MINUTE_MS });
   // The totals are cached, so we change a copy. `low` holds their lowest 52 bits, which is enough
   // for the CPU time of one pod.
-  const low = rows.total.low.slice();
+  const [low, idle] = [rows.total.low.slice(), rows.idle?.slice()];
   let count = 0;
   for (let i = 0; i < selected.length; i++) {
     const row = selected[i]!;
     const share = shareOf(row);
     if (share > 0) selected[count++] = row;
     if (share < 1) low[row] = Math.round(low[row]! * share);
+    if (idle) idle[row]! *= share;
   }
-  return { rows: { ...rows, total: { ...rows.total, low } }, selected: selected.subarray(0, count) };
+  return { rows: { ...rows, idle, total: { ...rows.total, low } }, selected: selected.subarray(0, count) };
 }
 
 async function rowsByInstance(source: DatasetSource, signal: AbortSignal): Promise<Rows> {

@@ -1,4 +1,4 @@
-import type { IdentifiedFrame } from "@hearth/analysis";
+import { frameRoleOf, type IdentifiedFrame, stateAfter } from "@hearth/analysis";
 import { grown } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { compileSearch, MatcherBudget, MAX_MATCHING_STEPS } from "@hearth/labels";
@@ -61,6 +61,11 @@ export class StackMatcher {
       ofNode: (matched, name) =>
         matched >= names.length ? matched : wanted[matched] === name ? matched + 1 : hasDiverged,
     });
+  }
+
+  /** Returns the state of each stack trace's thread, which `isIdleState` tests. */
+  static threadStates(tables: SharedTables): StackMatcher {
+    return new StackMatcher(tables, { ofFrame: frameRoleOf, ofNode: stateAfter });
   }
 
   private constructor(tables: SharedTables, rule: MatchRule) {

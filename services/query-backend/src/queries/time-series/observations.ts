@@ -244,15 +244,34 @@ export function rowReader(
   selector: SampleSelector | undefined,
   tables: SharedTables,
 ): Omit<Accumulator, "report"> {
-  const filter = new SampleFilter(selector, tables);
+  const filter = new SampleFilter(selector, tables, { sumsRows: true });
+  // The rows may be of any type, and only those with an idle part have stacks to leave out as idle.
+  const withIdle =
+    selector?.withoutIdle && filter.dropsSamples
+      ? new SampleFilter({ ...selector, withoutIdle: false }, tables)
+      : undefined;
   return {
     needs: { ...filter.needs, rows: true },
     add(selection) {
       const { index, rows, samples, resolutionMs, isRollup, intervals } = selection;
-      if (rows)
-        target.add(
-          { index, rows, samples, resolutionMs, isRollup, intervals, includes: filter.samples(selection) },
-          filter.rows(selection),
+      if (!rows) return 0;
+      const selected = filter.rows(selection);
+      const dataset = {
+        index,
+        rows: filter.totals(rows, selected),
+        samples,
+        resolutionMs,
+        isRollup,
+        intervals,
+      };
+      const add = (own: SampleFilter, some: Uint32Array): void =>
+        target.add({ ...dataset, includes: own.samples(selection) }, some);
+      const hasIdle = (row: number): boolean => Boolean(rows.idle?.[row]);
+      add(filter, withIdle ? selected.filter(hasIdle) : selected);
+      if (withIdle)
+        add(
+          withIdle,
+          selected.filter((row) => !hasIdle(row)),
         );
       return 0;
     },

@@ -30,9 +30,9 @@ export function timeSeriesAccumulator(
   const sum = new TimeSeriesSum(query, proration);
   const { callSite, frameFilter } = query;
   const selector = query.selector ?? create(SampleSelectorSchema, { callSite, frameFilter });
-  const filter = new SampleFilter(selector, tables);
   const hasFunctions = query.functions.length > 0;
   const readsSpans = query.exemplars && query.spanExemplars;
+  const filter = new SampleFilter(selector, tables, { sumsRows: !hasFunctions && !readsSpans });
   const reducer = new RowReducer(sum, query, filter, tables);
   return {
     needs: {
@@ -48,7 +48,7 @@ export function timeSeriesAccumulator(
       if (!rows || selected.length === 0) return 0;
       const dataset = {
         index,
-        rows,
+        rows: filter.totals(rows, selected),
         samples,
         resolutionMs,
         intervals,

@@ -1,7 +1,6 @@
 import type { PlanReader } from "../../execute/query-attempt.ts";
 import type { Query } from "../../execute/backend-calls.ts";
 import { mergeUsage, planSubset, type ProfileSubset } from "@hearth/analysis";
-import { ENDPOINT_LABELS } from "@hearth/analysis/aggregate-layout";
 import {
   decodeUsage,
   type EncodedAggregates,
@@ -10,6 +9,7 @@ import {
   type UsageReports,
 } from "@hearth/analysis/queries";
 import { InvalidArgumentError } from "@hearth/errors";
+import { ENDPOINT_LABELS } from "@hearth/labels/identity";
 import type { AggregatesReport } from "@hearth/proto/hearth/query/v1";
 
 import { SAMPLE_SECTIONS } from "../../plan/planned-blocks.ts";

@@ -40,11 +40,11 @@ export async function fetchUsage(
     grid = gridOver(range),
     groupBy = [],
     talliedType = "",
-    selector,
     proration,
     wholeSums = false,
     byInstance = false,
   } = query;
+  const selector = query.withoutIdle ? { ...query.selector, withoutIdle: true } : query.selector;
   if (!range) return { reports: [], grid };
   // To save space, ingestion can strip a share of the profiles of their stack traces, and keep only
   // their totals.

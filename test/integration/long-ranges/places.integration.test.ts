@@ -1,0 +1,77 @@
+/** The detector of anomalies reads totals by instance and by endpoint, without idle threads. */
+import { decodeUsage, type UsageQuery } from "@hearth/analysis/queries";
+import { mergeUsage } from "@hearth/analysis/usage";
+import { kindOfLevel, rollupPeriodOf } from "@hearth/block";
+import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
+import type { RowSketch } from "@hearth/testing";
+import { describe, expect, it } from "@jest/globals";
+
+import { ClientQuery } from "../../../services/query-frontend/src/client-query.ts";
+import { fetchUsage } from "../../../services/query-frontend/src/queries/usage/usage-query.ts";
+import { callOf } from "../../../services/query-frontend/test/fakes.ts";
+import { storeBlocks } from "./bucket.ts";
+import { CALM, CLUSTER, FIRST_MS } from "./fleet.ts";
+import { CPU } from "./model.ts";
+import { openWorld } from "./world.ts";
+
+const WALL = "wall:wall:nanoseconds:wall:nanoseconds";
+const TYPE = "__profile_type__";
+const MINUTES = 10;
+const GRID = { startMs: FIRST_MS, stepMs: MINUTE_MS, stepCount: 60 };
+const HOURLY = { startMs: FIRST_MS, stepMs: HOUR_MS, stepCount: 1 };
+const ROLLUP = [rollupPeriodOf(kindOfLevel(8), FIRST_MS)!];
+
+/** Each row has 100 in a worker that waits for work, and 10 in a request. */
+function rowsOf(labelSets: readonly RowSketch["labels"][]): RowSketch[] {
+  const samples = [["worker;runtime.selectgo", 100n] as const, ["worker;serve;query", 10n] as const];
+  return Array.from({ length: 4 * MINUTES }, (_, round) =>
+    labelSets.flatMap((labels, i) =>
+      [CPU, WALL].map((type) => ({
+        labels: { [TYPE]: type, service_name: "shop", ...labels },
+        timeMs: FIRST_MS + round * 15_000,
+        id: round * labelSets.length + i,
+        samples,
+        idle: type === WALL ? 100 : 0,
+      })),
+    ),
+  ).flat();
+}
+
+/** Returns the totals by the values of the `groupBy` labels, and what was read for them. */
+async function read(stored: Awaited<ReturnType<typeof storeBlocks>>, query: Partial<UsageQuery>) {
+  const { test } = openWorld(stored, CLUSTER, () => CALM);
+  const clientQuery = new ClientQuery(new Headers({ "X-Hearth-Explain": "true" }), test.clock);
+  const range = { startMs: FIRST_MS, endMs: FIRST_MS + HOUR_MS - 1 };
+  const whole = { range, matchers: [], grid: GRID, groupBy: [TYPE], withoutIdle: true, ...query };
+  const usage = await fetchUsage(test.frontend, whole, callOf({ clientQuery }));
+  const groups = Map.groupBy(decodeUsage(usage).groups, ({ labels }) =>
+    whole.groupBy.map((name) => labels[name]?.split(":")[0] ?? "").join(),
+  );
+  return {
+    totals: Object.fromEntries(Array.from(groups, ([key, own]) => [key, mergeUsage(own, usage.grid).total])),
+    datasets: Object.keys(clientQuery.plans!.at(-1)!.datasets),
+  };
+}
+
+describe("totals without idle threads", () => {
+  const rows = rowsOf([{ pod: "a" }, { pod: "b" }]);
+
+  it.each([
+    { name: "a segment", level: 0, periods: [], grid: GRID, want: "segments" },
+    { name: "sums by minute", level: 2, periods: [], grid: GRID, want: "subsamples" },
+    { name: "a downsampled block", level: 5, periods: [], grid: GRID, want: "blocks" },
+    { name: "a rollup's minutes", level: 2, periods: ROLLUP, grid: GRID, want: "rollups" },
+    { name: "a rollup's hours", level: 2, periods: ROLLUP, grid: HOURLY, want: "rollups", talliedType: WALL },
+  ])("come from $name", async ({ level, periods, want, name: _, ...query }) => {
+    const stored = await storeBlocks([{ level, rows }], periods);
+    expect(await read(stored, query)).toEqual({ totals: { process_cpu: 8800, wall: 800 }, datasets: [want] });
+    const withIdle = await read(stored, { ...query, withoutIdle: false });
+    expect(withIdle.totals).toEqual({ process_cpu: 8800, wall: 8800 });
+  });
+
+  it("are the same if a filter makes the query read samples", async () => {
+    const stored = await storeBlocks([{ level: 2, rows }], []);
+    const { totals } = await read(stored, { selector: { withFunctions: ["worker"] } });
+    expect(totals).toEqual({ process_cpu: 8800, wall: 800 });
+  });
+});

@@ -58,7 +58,9 @@ export class Original {
     const parts = [
       compressed("series", relabel(this.raw("series"), release)),
       ...this.#symbols(this.meta.sections, release),
-      ...(hasSection(this.meta, "minutes") ? [this.#minutes(release)] : []),
+      ...(["minutes", "instances", "endpoints"] as const)
+        .filter((kind) => hasSection(this.meta, kind))
+        .map((kind) => this.#sums(kind, release)),
       ...(hasSection(this.meta, "subsamples") ? this.#subsamples(release) : []),
     ];
     this.#latest = { release, parts };
@@ -73,16 +75,16 @@ export class Original {
   }
 
   /** The section starts with its series. Its times are relative, so the rest stays as it is. */
-  #minutes(release: number): Part {
-    const raw = this.raw("minutes");
-    const reader = new SectionReader(raw, "minutes");
+  #sums(kind: SectionKind, release: number): Part {
+    const raw = this.raw(kind);
+    const reader = new SectionReader(raw, kind);
     const before = reader.bytes(reader.uint());
     const after = relabel(before, release);
     const writer = new SectionWriter();
     writer.uint(after.length);
     writer.bytes(after);
     writer.bytes(raw.subarray(before.byteOffset - raw.byteOffset + before.length));
-    return compressed("minutes", writer.written());
+    return compressed(kind, writer.written());
   }
 
   #subsamples(release: number): Part[] {

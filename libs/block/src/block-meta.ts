@@ -111,6 +111,8 @@ export type SectionKind =
   | "subsamples"
   | "retained"
   | "minutes"
+  | "instances"
+  | "endpoints"
   | "hours"
   | "ids"
   | "rows"
@@ -122,6 +124,8 @@ export const OPTIONAL_SECTIONS: readonly SectionKind[] = [
   "subsamples",
   "retained",
   "minutes",
+  "instances",
+  "endpoints",
   "hours",
   "ids",
 ];

@@ -95,6 +95,8 @@ export {
   decodeSummedRows,
   hashesIntersect,
   profileHashes,
+  PLACE_LABELS,
+  type PlaceKind,
   SUMMED_INTERVALS_MS,
   type SummedKind,
   type SummedRows,

@@ -2,10 +2,12 @@
 import { decodeUsage, type UsageQuery } from "@hearth/analysis/queries";
 import { mergeUsage } from "@hearth/analysis/usage";
 import { kindOfLevel, rollupPeriodOf } from "@hearth/block";
+import { ENDPOINT_LABELS, INSTANCE_LABELS } from "@hearth/labels/identity";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import type { RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
+import { corrupt } from "../../../services/query-backend/test/support/query-blocks.ts";
 import { ClientQuery } from "../../../services/query-frontend/src/client-query.ts";
 import { fetchUsage } from "../../../services/query-frontend/src/queries/usage/usage-query.ts";
 import { callOf } from "../../../services/query-frontend/test/fakes.ts";
@@ -45,10 +47,11 @@ async function read(stored: Awaited<ReturnType<typeof storeBlocks>>, query: Part
   const whole = { range, matchers: [], grid: GRID, groupBy: [TYPE], withoutIdle: true, ...query };
   const usage = await fetchUsage(test.frontend, whole, callOf({ clientQuery }));
   const groups = Map.groupBy(decodeUsage(usage).groups, ({ labels }) =>
-    whole.groupBy.map((name) => labels[name]?.split(":")[0] ?? "").join(),
+    whole.groupBy.flatMap((name) => labels[name]?.split(":")[0] ?? []).join(),
   );
   return {
     totals: Object.fromEntries(Array.from(groups, ([key, own]) => [key, mergeUsage(own, usage.grid).total])),
+    requestCount: test.backend.requests.length,
     datasets: Object.keys(clientQuery.plans!.at(-1)!.datasets),
   };
 }
@@ -64,7 +67,10 @@ describe("totals without idle threads", () => {
     { name: "a rollup's hours", level: 2, periods: ROLLUP, grid: HOURLY, want: "rollups", talliedType: WALL },
   ])("come from $name", async ({ level, periods, want, name: _, ...query }) => {
     const stored = await storeBlocks([{ level, rows }], periods);
-    expect(await read(stored, query)).toEqual({ totals: { process_cpu: 8800, wall: 800 }, datasets: [want] });
+    expect(await read(stored, query)).toMatchObject({
+      totals: { process_cpu: 8800, wall: 800 },
+      datasets: [want],
+    });
     const withIdle = await read(stored, { ...query, withoutIdle: false });
     expect(withIdle.totals).toEqual({ process_cpu: 8800, wall: 8800 });
   });
@@ -73,5 +79,61 @@ describe("totals without idle threads", () => {
     const stored = await storeBlocks([{ level: 2, rows }], []);
     const { totals } = await read(stored, { selector: { withFunctions: ["worker"] } });
     expect(totals).toEqual({ process_cpu: 8800, wall: 800 });
+  });
+});
+
+describe("sums by place", () => {
+  const rows = rowsOf(["a", "b"].flatMap((pod) => ["/buy", "/pay"].map((route) => ({ pod, route }))));
+  const byInstance = { groupBy: [TYPE, ...INSTANCE_LABELS] };
+  const byEndpoint = { groupBy: [TYPE, ...ENDPOINT_LABELS], onlyEndpoints: true };
+  const totalsOf = (...places: string[]) =>
+    Object.fromEntries(
+      places.flatMap((place) => [
+        [`process_cpu,${place}`, 8800],
+        [`wall,${place}`, 800],
+      ]),
+    );
+  const DAY = [rollupPeriodOf(kindOfLevel(10), FIRST_MS)!];
+
+  it.each([
+    { name: "a block", periods: [], grid: GRID, want: "subsamples", requestCount: 1 },
+    { name: "the rollup of an hour", periods: ROLLUP, grid: GRID, want: "rollups", requestCount: 1 },
+    { name: "the rollup of a day by the hour", periods: DAY, grid: HOURLY, want: "rollups", requestCount: 1 },
+    {
+      name: "the blocks of a day by the minute",
+      periods: DAY,
+      grid: GRID,
+      want: "subsamples",
+      requestCount: 2,
+    },
+  ])("serve $name, without single rows", async ({ periods, grid, want, requestCount }) => {
+    const blocks = await storeBlocks([{ level: 2, rows }], periods);
+    const stored = blocks.map((block) => corrupt(block, ["profiles", "samples"]));
+    const reads = { datasets: [want], requestCount };
+    expect(await read(stored, { ...byInstance, grid })).toEqual({ ...reads, totals: totalsOf("a", "b") });
+    expect(await read(stored, { ...byEndpoint, grid })).toEqual({
+      ...reads,
+      totals: totalsOf("/buy", "/pay"),
+    });
+  });
+
+  it.each([[[]], [ROLLUP], [DAY]])(
+    "by endpoint ask no backend if there are no endpoints",
+    async (periods) => {
+      const stored = await storeBlocks([{ level: 2, rows: rowsOf([{ pod: "a" }, { pod: "b" }]) }], periods);
+      expect(await read(stored, byEndpoint)).toMatchObject({ totals: {}, requestCount: 0 });
+    },
+  );
+
+  it("keep the latest of too many instances apart, and the total exact", async () => {
+    const many = Array.from({ length: 1002 }, (_, id) => ({
+      labels: { [TYPE]: CPU, service_name: "shop", pod: `pod-${id}` },
+      timeMs: FIRST_MS + id,
+      id,
+      samples: [["main", 1n] as const],
+    }));
+    const { totals } = await read(await storeBlocks([{ level: 0, rows: many }], []), byInstance);
+    expect(Object.keys(totals)).toHaveLength(1001);
+    expect(totals).toMatchObject({ "process_cpu,pod-1001": 1, process_cpu: 2 });
   });
 });

@@ -26,6 +26,11 @@ export interface UsageQuery {
    * store their idle part, so this reads no samples. A profile still counts if all of it is idle.
    */
   readonly withoutIdle?: boolean;
+  /**
+   * Whether only the groups with one of the `ENDPOINT_LABELS` matter. Most data without endpoints,
+   * or with far too many, is then skipped by its metadata, so the other groups are incomplete.
+   */
+  readonly onlyEndpoints?: boolean;
 }
 
 /** Levels are per second, so with this divisor, a level equals its total. */

@@ -34,6 +34,8 @@ const KINDS: ReadonlyMap<number, SectionKind> = new Map([
   [WireKind.SUBSAMPLES, "subsamples"],
   [WireKind.RETAINED, "retained"],
   [WireKind.MINUTES, "minutes"],
+  [WireKind.INSTANCES, "instances"],
+  [WireKind.ENDPOINTS, "endpoints"],
   [WireKind.HOURS, "hours"],
   [WireKind.IDS, "ids"],
 ]);

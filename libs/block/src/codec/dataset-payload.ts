@@ -35,6 +35,8 @@ const SECTION_KINDS: readonly (SectionKind | "retired")[] = [
   "minutes",
   "hours",
   "ids",
+  "instances",
+  "endpoints",
 ];
 const SECTION_CODECS: readonly SectionCodec[] = ["none", "zstd"];
 

@@ -2,7 +2,7 @@ import { heap, WORD } from "@hearth/columns";
 import { labelValue } from "@hearth/labels";
 import { DurationInferrer, Intervals } from "@hearth/profile";
 import { mapAhead, ulidFrom, ulidTimeMs } from "@hearth/runtime";
-import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 import { SymbolsBuilder } from "@hearth/symbols";
 
 import type { RollupPeriod, TimeSpan } from "../block-kind.ts";
@@ -32,7 +32,7 @@ import {
   RowSummer,
   typedRows,
 } from "../sums/summed-rows.ts";
-import { encodeSummedRows, type SummedKind } from "../sums/summed-section.ts";
+import { encodeSummedRows, PlaceSums } from "../sums/summed-section.ts";
 import {
   fetchServicesAhead,
   readSourceSamples,
@@ -128,7 +128,7 @@ const MAX_LABEL_VALUES = 10_000;
 
 /** The job memory to budget per retained sample and stack trace: about twice their real size. */
 const JOB_BYTES = { perRetainedSample: 256, perStack: 160 };
-/** The share of the job's memory that the summed rows may take, and so may inferring durations. */
+/** The share of the job's memory that the summed rows may take. So may places, and inferring durations. */
 const ROWS_SHARE = 1 / 4;
 /** The memory needed to infer the duration of a row. */
 const INFERENCE_BYTES_PER_ROW = 64;
@@ -236,11 +236,13 @@ class ServiceRollup {
 
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const hours = new RowSummer(HOUR_MS, names.slice(0, droppedCount));
-      const minutes = new RowSummer(
-        MINUTE_MS,
-        names.filter((name, i) => i < droppedCount || !isWorkloadOrVersionLabel(name)),
+      const dropped = names.filter((name, i) => i < droppedCount || !isWorkloadOrVersionLabel(name));
+      const minutes = new RowSummer(MINUTE_MS, dropped);
+      const places = new PlaceSums(
+        { all: [...this.#labels.keys()], dropped },
+        ROWS_SHARE * this.#job.memoryBytes,
       );
-      const result = await this.#attempt({ hours, minutes }, samplingIntervals);
+      const result = await this.#attempt({ hours, minutes, places }, samplingIntervals);
       if (result === "too many rows") droppedCount++;
       else if (result === "too many stacks")
         samplingIntervals = samplingIntervals.map((interval) => SUBSAMPLE_RATIO * interval);
@@ -251,7 +253,7 @@ class ServiceRollup {
   }
 
   async #attempt(
-    { hours, minutes }: Record<SummedKind, RowSummer>,
+    { hours, minutes, places }: { hours: RowSummer; minutes: RowSummer; places: PlaceSums },
     samplingIntervals: readonly number[],
   ): Promise<EncodedSection[] | "too many rows" | "too many stacks"> {
     const { period, memoryBytes } = this.#job;
@@ -267,6 +269,8 @@ class ServiceRollup {
       const measured = measureRows(part, this.#inferredTogether.has(source) ? this.#inferrer : undefined);
       const keys = hours.add(measured);
       minutes.add(measured);
+      // Places are judged by the minute only in ranges of a few hours, so a day has no such sums.
+      if (period.endMs - period.startMs < DAY_MS) places.add(measured);
       if (hours.sizeBytes + minutes.sizeBytes > ROWS_SHARE * memoryBytes) return "too many rows";
       const samplingIntervalOf = (row: number): number =>
         samplingIntervals[this.#types.get(part.typeOf(row))?.number ?? -1] || Infinity;
@@ -277,7 +281,8 @@ class ServiceRollup {
     const [subsamples, retained] = this.#subsamplesOf(sums, joined);
     // A query reads `hours` together with `subsamples`, so the two are stored side by side.
     const ofMinutes = encodeSummedRows(minutes.build(), { kind: "minutes", ...this.#times });
-    return [ofMinutes, encodeSummedRows(sums, { kind: "hours", ...this.#times }), subsamples!, retained!];
+    const ofHours = encodeSummedRows(sums, { kind: "hours", ...this.#times });
+    return [ofMinutes, ...places.encode(this.#times.minTimeMs), ofHours, subsamples!, retained!];
   }
 
   /**

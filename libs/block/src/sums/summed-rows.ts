@@ -131,11 +131,16 @@ export class RowSummer {
     return 300 * this.#sums.length + 2000 * this.#series.length;
   }
 
-  /** Returns the number of the sum that each selected row went into, indexed by row. */
-  add({ index, rows, selected, intervals, sets, profiles }: MeasuredRows): Uint32Array {
+  /**
+   * Returns the number of the sum that each selected row went into, indexed by row.
+   *
+   * @param maxBytes - the summer stops once {@link sizeBytes} exceeds this, and is then useless.
+   */
+  add({ index, rows, selected, intervals, sets, profiles }: MeasuredRows, maxBytes = Infinity): Uint32Array {
     const seriesOf = this.#seriesIn(index);
     const [keys, firstKeys] = [new Uint32Array(rows.count), new Int32Array(rows.count).fill(-1)];
     for (const row of selected) {
+      if (this.sizeBytes > maxBytes) break;
       const series = seriesOf(rows.series[row]!);
       const { effectiveDurationMs, isGauge } = intervals.at(row);
       const kind = series * TIMING_COUNT + timingOf(effectiveDurationMs, stampsEnd(rows, row));

@@ -1,10 +1,11 @@
 /**
- * Encodes the block sections `minutes` and `hours`, which hold the total of each series per minute
- * or hour. Both have the same format.
+ * Encodes the block sections that hold the total of each series per minute or hour. All have the
+ * same format.
  */
 import { WORD } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
+import { ENDPOINT_LABELS, INSTANCE_LABELS } from "@hearth/labels/identity";
 import {
   DurationInferrer,
   Intervals,
@@ -23,15 +24,33 @@ import {
   type BuiltSums,
   emptyColumns,
   isWorkloadOrVersionLabel,
+  type MeasuredRows,
   measureRows,
   RowSummer,
   timingOf,
   typedRows,
 } from "./summed-rows.ts";
 
-export const SUMMED_INTERVALS_MS = { minutes: MINUTE_MS, hours: HOUR_MS } as const;
+export const SUMMED_INTERVALS_MS = {
+  minutes: MINUTE_MS,
+  instances: MINUTE_MS,
+  endpoints: MINUTE_MS,
+  hours: HOUR_MS,
+} as const;
 
 export type SummedKind = keyof typeof SUMMED_INTERVALS_MS;
+
+/**
+ * `minutes` lacks these labels, so that the list of services stays cheap. The detector of anomalies
+ * needs them, but never both kinds at once. So each kind has sums by minute of its own, which are
+ * far fewer than those of all combinations.
+ */
+export const PLACE_LABELS = { instances: INSTANCE_LABELS, endpoints: ENDPOINT_LABELS } as const;
+
+export type PlaceKind = keyof typeof PLACE_LABELS;
+
+/** The sums of one kind of place may take this much memory, which is enough for about 200,000. */
+const MAX_PLACE_BYTES = 64 << 20;
 
 export interface SummedRows {
   readonly index: SeriesIndex;
@@ -80,7 +99,7 @@ export function hashesIntersect(a: Float64Array, b: Float64Array): boolean {
   return false;
 }
 
-/** Returns the `minutes` of a dataset in a block of `kind`, unless they would save too little. */
+/** Returns the sums by minute of a dataset in a block of `kind`, unless they would save too little. */
 export function encodeMinutes({ series, rows }: ProfileRows, kind: BlockKind): EncodedSection[] {
   const index = buildSeriesIndex(series);
   const dataset = {
@@ -97,14 +116,56 @@ export function encodeMinutes({ series, rows }: ProfileRows, kind: BlockKind): E
   const inferrer = new DurationInferrer().add(typed, new Intervals(typed).rowsToInfer(dataset.selected));
   if (isShort && inferrer.hasLoneUploads()) return [];
   const varying = index.columns.filter(({ values, valueOf }) => values.length > 1 || valueOf.includes(0));
-  const summer = new RowSummer(
-    MINUTE_MS,
-    varying.map(({ name }) => name).filter((name) => !isWorkloadOrVersionLabel(name)),
-  );
-  summer.add(measureRows(dataset, inferrer));
+  const dropped = varying.map(({ name }) => name).filter((name) => !isWorkloadOrVersionLabel(name));
+  const summer = new RowSummer(MINUTE_MS, dropped);
+  const measured = measureRows(dataset, inferrer);
+  summer.add(measured);
   const sums = summer.build();
   if (2 * sums.rows.count > rows.count) return [];
-  return [encodeSummedRows(sums, { kind: "minutes", minTimeMs }, profileHashes(rows))];
+  const places = new PlaceSums({ all: index.columns.map(({ name }) => name), dropped });
+  places.add(measured);
+  return [
+    encodeSummedRows(sums, { kind: "minutes", minTimeMs }, profileHashes(rows)),
+    ...places.encode(minTimeMs),
+  ];
+}
+
+/** Builds the sections `instances` and `endpoints`. */
+export class PlaceSums {
+  readonly #summers = new Map<PlaceKind, RowSummer>();
+  readonly #maxBytes: number;
+
+  /**
+   * @param labels - the names of all labels, and of those that `minutes` drops.
+   * @param memoryBytes - the limit for both kinds together. A kind with more sums is left out.
+   */
+  constructor({ all, dropped }: Record<"all" | "dropped", readonly string[]>, memoryBytes = Infinity) {
+    this.#maxBytes = Math.min(MAX_PLACE_BYTES, memoryBytes / 2);
+    const open = (kind: PlaceKind, names: readonly string[]): void => {
+      if (!PLACE_LABELS[kind].some((name) => names.includes(name))) return;
+      const others = dropped.filter((name) => !PLACE_LABELS[kind].includes(name));
+      this.#summers.set(kind, new RowSummer(MINUTE_MS, others));
+    };
+    open("instances", dropped);
+    // Even a single endpoint gets the section, so that the metadata tells which datasets have any.
+    open("endpoints", all);
+  }
+
+  add(rows: MeasuredRows): void {
+    for (const [kind, summer] of this.#summers) {
+      summer.add(rows, this.#maxBytes);
+      if (summer.sizeBytes > this.#maxBytes) this.#summers.delete(kind);
+    }
+  }
+
+  /** If no rows were added, the sections only say that there are such places. */
+  encode(minTimeMs: number): EncodedSection[] {
+    return Array.from(this.#summers, ([kind, summer]) => {
+      const sums = summer.build();
+      const droppedLabels = sums.rows.count > 0 ? sums.droppedLabels : PLACE_LABELS[kind];
+      return encodeSummedRows({ ...sums, droppedLabels }, { kind, minTimeMs });
+    });
+  }
 }
 
 export function encodeSummedRows(
@@ -145,7 +206,7 @@ export function encodeSummedRows(
 }
 
 /**
- * Decodes the section `minutes` or `hours` into rows with totals and counts, but without samples.
+ * Decodes a section of sums into rows with totals and counts, but without samples.
  *
  * @throws {DataLossError} if the section is corrupt.
  */

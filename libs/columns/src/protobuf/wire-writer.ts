@@ -94,7 +94,7 @@ export class WireWriter {
     this.#varint(bytesTag(field), 0);
     this.#varint(8 * values.length, 0);
     const view = new DataView(this.#bytes.buffer, this.#bytes.byteOffset + this.#position);
-    for (const [index, value] of values.entries()) view.setFloat64(8 * index, value, true);
+    for (let index = 0; index < values.length; index++) view.setFloat64(8 * index, values[index]!, true);
     this.#position += 8 * values.length;
   }
 

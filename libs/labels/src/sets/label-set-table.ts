@@ -36,8 +36,10 @@ export class LabelSetTable {
    * in that order. Labels that the series does not have are left out.
    */
   numberer(index: SeriesIndex, names: readonly string[]): (series: number) => number {
+    const byName = new Map(index.columns.map((column) => [column.name, column]));
     const columns = names
-      .flatMap((name) => index.columns.find((column) => column.name === name) ?? [])
+      .map((name) => byName.get(name))
+      .filter((column) => column !== undefined)
       .map(({ name, values, valueOf }) => ({ name, values, valueOf, known: new Uint32Array(values.length) }));
     return (series) => {
       let set = EMPTY_SET;

@@ -17,7 +17,7 @@ import {
 } from "./choose-sampling-interval.ts";
 import { layOutDownsampled, layOutExact, type Layout, rollupWindowOf } from "./lay-out.ts";
 import type { PlanBounds } from "./plan-query.ts";
-import type { PlannedBlock } from "./planned-blocks.ts";
+import { type PlannedBlock, withEndpoints } from "./planned-blocks.ts";
 import type { QueryScope, AllowedDownsampling } from "./query-scope.ts";
 import { SERVICE_NAME_LABEL } from "../request/selectors.ts";
 
@@ -55,7 +55,11 @@ export interface PlannerDeps {
 const DRY_RUN_SHARE = 1 / 2;
 
 export async function planWithinBudget(scope: QueryScope, deps: PlannerDeps): Promise<ReadPlan> {
-  return planFrom(await deps.findBlocks(scope, rollupWindowOf(scope)), scope, deps);
+  const findBlocks: PlannerDeps["findBlocks"] = scope.onlyEndpoints
+    ? async (own, window) =>
+        deps.inTimeSlices(withEndpoints(await deps.findBlocks(own, window), own.sections))
+    : deps.findBlocks;
+  return planFrom(await findBlocks(scope, rollupWindowOf(scope)), scope, { ...deps, findBlocks });
 }
 
 async function planFrom(

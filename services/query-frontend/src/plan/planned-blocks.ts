@@ -74,9 +74,7 @@ export function* plannedBlocks(
   const touching = deletionsOfBlock(response.blockDeletions, response.deletions);
   const blocks: PlannedBlock[] = [];
   const add = (block: PlannedBlock): void => {
-    const own = touching.get(blocks.length);
-    const numbers = own?.map(({ number }) => number).join();
-    blocks.push(own ? { ...block, deletions: own, datasetsKey: `${block.datasetsKey}!${numbers}` } : block);
+    blocks.push(withDeletions(block, touching.get(blocks.length)));
   };
   for (const meta of response.blocks) {
     add(plannedBlock(meta, sections));
@@ -87,6 +85,32 @@ export function* plannedBlocks(
     yield;
   }
   return blocks;
+}
+
+/** Leaves out the datasets that have sums by minute, but none by endpoint. */
+export function* withEndpoints(
+  blocks: readonly PlannedBlock[],
+  sections: readonly SectionKind[],
+): Stepwise<PlannedBlock[]> {
+  const kept: PlannedBlock[] = [];
+  for (const { meta, deletions } of blocks) {
+    const datasets = meta.datasets.filter(({ optionalSections }) => {
+      const has = (wanted: SectionKind): boolean => optionalSections.some(({ kind }) => kind === wanted);
+      return has(SectionKind.ENDPOINTS) || !has(SectionKind.MINUTES);
+    });
+    if (datasets.length > 0) kept.push(withDeletions(planBlock({ ...meta, datasets }, sections), deletions));
+    yield;
+  }
+  return kept;
+}
+
+function withDeletions(block: PlannedBlock, deletions = NO_DELETIONS): PlannedBlock {
+  if (deletions.length === 0) return block;
+  return {
+    ...block,
+    deletions,
+    datasetsKey: `${block.datasetsKey}!${deletions.map(({ number }) => number).join()}`,
+  };
 }
 
 /**

@@ -28,6 +28,8 @@ export interface QueryScope {
   readonly wholeSums?: boolean;
   /** If unset, profiles count whole, by their timestamp. */
   readonly proration?: Proration | undefined;
+  /** Whether to skip the datasets whose metadata shows that they have no sums by endpoint. */
+  readonly onlyEndpoints?: boolean;
   /** Whether backends probably buffer all rows of a leaf, to infer their durations. */
   readonly keepsRows?: boolean;
 }

@@ -51,6 +51,8 @@ const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
   "profiles",
   "subsamples",
   "minutes",
+  "instances",
+  "endpoints",
   "hours",
   "rows",
 ]);

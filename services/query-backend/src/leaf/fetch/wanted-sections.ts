@@ -3,7 +3,16 @@
  * selected rows need. Each step could cost a round trip, so we predict the later ones from the
  * metadata and request their sections with the first. A wrong prediction only costs bytes or time.
  */
-import { type DatasetMeta, hasSection, INDEXED_LABELS, isUnmerged, type SectionKind } from "@hearth/block";
+import {
+  type DatasetMeta,
+  hasSection,
+  INDEXED_LABELS,
+  isUnmerged,
+  PLACE_LABELS,
+  type PlaceKind,
+  type SectionKind,
+  type SummedKind,
+} from "@hearth/block";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { LeafRequest } from "../leaf-request.ts";
@@ -15,6 +24,10 @@ interface Reading {
   readonly request: LeafRequest;
   readonly needs: Needs;
 }
+
+const PLACE_OF_LABEL = new Map(
+  Object.entries(PLACE_LABELS).flatMap(([kind, names]) => names.map((name) => [name, kind as PlaceKind])),
+);
 
 /** Rough memory sizes: of a dataset's pending reads, a decoded row, and a byte of other sections. */
 const BYTES_PER = { dataset: 8192, row: 80, rawByte: 4 };
@@ -90,15 +103,24 @@ function hasRows(source: DatasetSource, reading: Reading): boolean {
 /** Returns the sections from which a query selects series, and rows or their sums. */
 function firstKinds({ meta, isRollup }: DatasetSource, { request, needs }: Reading): SectionKind[] {
   const { downsampling } = request;
-  const readsMinutes = downsampling?.minutes && hasSection(meta, "minutes");
-  if (isRollup)
-    return readsMinutes
-      ? ["minutes"]
-      : downsampling?.maxSamplingInterval
-        ? ["hours", "subsamples"]
-        : ["hours"];
-  if (!readsMinutes) return ["series", "profiles", "rows"];
-  return needs.rows && cutsMinutes(meta, request) ? ["minutes", "series", "profiles"] : ["minutes"];
+  const kind = firstSumsOf({ meta, isRollup }, request);
+  if (isRollup) return downsampling?.maxSamplingInterval && kind === "hours" ? [kind, "subsamples"] : [kind];
+  if (!downsampling?.minutes || !hasSection(meta, kind)) return ["series", "profiles", "rows"];
+  // Only `minutes` has the hashes that rule out duplicates.
+  const sums: SectionKind[] = [kind, "minutes"];
+  return needs.rows && cutsMinutes(meta, request) ? [...sums, "series", "profiles"] : sums;
+}
+
+/** Returns the sums that are the most likely to have the labels that a query needs. */
+export function firstSumsOf(
+  { meta, isRollup }: Pick<DatasetSource, "meta" | "isRollup">,
+  { queries, downsampling }: LeafRequest,
+): SummedKind {
+  if (isRollup && !(downsampling?.minutes && hasSection(meta, "minutes"))) return "hours";
+  const groupBy = queries[0]?.case === "usage" ? queries[0].value.groupBy : [];
+  const place = PLACE_OF_LABEL.get(groupBy.find((name) => PLACE_OF_LABEL.has(name)) ?? "");
+  if (place && isRollup && downsampling?.hours) return "hours";
+  return place && hasSection(meta, place) ? place : "minutes";
 }
 
 /** Tells whether the range is likely to cut one of a dataset's minutes, whose rows are then read. */

@@ -1,4 +1,5 @@
 import {
+  type DatasetMeta,
   DURATION_BUCKET_MS,
   hashesIntersect,
   hasSection,
@@ -16,6 +17,7 @@ import { PairInterner } from "@hearth/symbols";
 
 import type { DatasetSource } from "../fetch/dataset-source.ts";
 import { isFault } from "../fetch/known-faults.ts";
+import { firstSumsOf } from "../fetch/wanted-sections.ts";
 import type { LeafQuery, LeafRequest } from "../leaf-request.ts";
 import type { Selection } from "../selection.ts";
 import { deletedRangesOf, deletionsTouching, rowsServedBy, selectRows } from "./select-rows.ts";
@@ -49,7 +51,7 @@ export class SumSelector {
   /** @throws {UnsuitableRollup} if neither its sums by minute nor those by hour fit the query. */
   async ofRollup(source: DatasetSource, signal: AbortSignal): Promise<Selection> {
     const selection =
-      (await this.#select(source, "minutes", this.#request, signal)) ??
+      (await this.#select(source, firstSumsOf(source, this.#request), this.#request, signal)) ??
       (await this.#select(source, "hours", this.#request, signal));
     if (!selection) throw new UnsuitableRollup();
     // A rollup can reach beyond the range, so we drop the series that have no row within it.
@@ -70,9 +72,9 @@ export class SumSelector {
     const range = { startMs: minuteOf(startMs) * MINUTE_MS, endMs: (minuteOf(endMs) + 1) * MINUTE_MS - 1 };
     if (this.#lackedNeighbors(source)) return undefined;
     try {
-      const sums = await this.#select(source, "minutes", range, signal);
+      const sums = await this.#select(source, firstSumsOf(source, this.#request), range, signal);
       return sums && !(await this.#mayHaveDuplicates(source, signal))
-        ? wholeMinutes(sums, this.#request)
+        ? wholeMinutes(sums, source.meta, this.#request)
         : undefined;
     } catch (error) {
       // We can read the single rows instead, and report corruption only if they are unreadable too.
@@ -89,7 +91,7 @@ export class SumSelector {
   ): Promise<Selection | undefined> {
     const { meta, blockPosition: block } = source;
     const { downsampling, matchers, deletions } = this.#request;
-    if (!downsampling?.[kind] || !hasSection(meta, kind)) return undefined;
+    if (!downsampling?.[kind === "hours" ? kind : "minutes"] || !hasSection(meta, kind)) return undefined;
     const touching = deletionsTouching(meta, deletions.get(block) ?? []);
     // Sums cannot honor a real deletion. The number 0 marks an overlap, which is explained below.
     if (touching.some(({ number }) => number > 0)) return undefined;
@@ -142,9 +144,14 @@ export function minuteOf(timeMs: number): number {
   return Math.floor(timeMs / MINUTE_MS);
 }
 
-function wholeMinutes(sums: Selection, { startMs, endMs, proration }: LeafRequest): WholeMinutes {
+function wholeMinutes(
+  sums: Selection,
+  meta: DatasetMeta,
+  { startMs, endMs, proration }: LeafRequest,
+): WholeMinutes {
   const rows = sums.rows!;
   const partialMinutes = new Set<number>();
+  if (!proration && meta.minTimeMs >= startMs && meta.maxTimeMs < endMs) return { sums, partialMinutes };
   const touching = sums.selected.filter((row) => {
     const [firstMs, lastMs] = [rows.firstTimeMs![row]!, rows.timeMs[row]!];
     // The earliest and the latest time that the profiles in this sum may cover.

@@ -10,7 +10,7 @@ import { LabelSetTable } from "@hearth/labels/sets";
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
 import type { UsageQuery } from "@hearth/proto/hearth/query/v1";
 import type { ProratedInterval } from "../../leaf/select/prorate.ts";
-import { checkGroupCount, mainLabels, MAX_SUBGROUPS } from "./usage-groups.ts";
+import { checkGroupCount, mainLabels, MAX_SUBGROUPS, type PlaceQuota } from "./usage-groups.ts";
 import { type ObservedDataset, valueAt } from "../time-series/observations.ts";
 
 interface Group extends Tally {
@@ -30,22 +30,32 @@ interface Group extends Tally {
  */
 export class MinuteUsage {
   readonly #query: UsageQuery;
+  readonly #places: PlaceQuota;
   readonly #labelSets = new LabelSetTable();
   readonly #groups = new Map<number, Group>();
   readonly #subgroupCounts: number[] = [];
 
-  constructor(query: UsageQuery) {
+  constructor(query: UsageQuery, places: PlaceQuota) {
+    this.#places = places;
     this.#query = query;
   }
 
   add({ index, rows }: ObservedDataset, selected: Uint32Array, counted: ProratedInterval): void {
     const labelsOf = this.#labelSets.numberer(index, this.#query.groupBy);
-    const mainOf = this.#labelSets.numberer(index, mainLabels(this.#query.groupBy));
+    let [baseOf, mainOf]: (typeof labelsOf | undefined)[] = [];
+    const groupOf = (series: number): Group => {
+      const labels = labelsOf(series);
+      if (this.#groups.has(labels)) return this.#groups.get(labels)!;
+      if (this.#places.admits(this.#labelSets.labelsOf(labels))) return this.#newGroup(labels);
+      baseOf ??= this.#labelSets.numberer(index, this.#places.baseLabels);
+      mainOf ??= this.#labelSets.numberer(index, mainLabels(this.#query.groupBy));
+      return this.#groupOf(baseOf(series), mainOf(series));
+    };
     const groups: Group[] = [];
     for (let i = 0; i < selected.length; i++) {
       const row = selected[i]!;
       const series = rows.series[row]!;
-      const group = (groups[series] ??= this.#groupOf(labelsOf(series), mainOf(series)));
+      const group = (groups[series] ??= groupOf(series));
       const { firstMs, startMs, endMs, weight } = counted.at(row);
       const total = weight * valueAt(rows.total, row);
       const count = weight * profilesInRow(rows, row);
@@ -74,6 +84,10 @@ export class MinuteUsage {
     const count = (this.#subgroupCounts[main] = (this.#subgroupCounts[main] ?? 0) + 1);
     // If a service has too many versions, for example, the rest share the group of the service.
     if (count > MAX_SUBGROUPS && labels !== main) return this.#groupOf(main, main);
+    return this.#newGroup(labels);
+  }
+
+  #newGroup(labels: number): Group {
     checkGroupCount(this.#groups.size + 1, this.#query);
     const zeros = Array<number>(this.#query.stepCount).fill(0);
     const group = {

@@ -1,5 +1,5 @@
 import { instanceKey, sampleInstances } from "@hearth/analysis/usage";
-import { PROFILE_TYPE_LABEL } from "@hearth/block";
+import { PLACE_LABELS, PROFILE_TYPE_LABEL } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import { type Label, type Labels, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { identifyingLabels } from "@hearth/labels/identity";
@@ -10,6 +10,56 @@ export const MAX_SUBGROUPS = 200;
 
 /** The limit on the number of time steps in all groups together. A step takes 16 bytes. */
 const MAX_REPORTED_STEPS = 4_000_000;
+
+/** The limit on the instances or endpoints that are reported for one service and profile type. */
+const MAX_PLACES = 1000;
+
+/**
+ * Decides which instances and endpoints (places) get a group of their own. The others are summed
+ * without the labels of their place. So totals stay exact, and places never make a query fail.
+ */
+export class PlaceQuota {
+  /** The labels to group by, without those of places. */
+  readonly baseLabels: readonly string[];
+  readonly #mainLabels: readonly string[];
+  readonly #admitted = new Map<string, Set<string>>();
+  #leftCount: number;
+
+  constructor({ groupBy, stepCount }: Pick<UsageQuery, "groupBy" | "stepCount">) {
+    const ofPlaces = Object.values(PLACE_LABELS).flat();
+    this.baseLabels = groupBy.filter((name, i) => i === 0 || !ofPlaces.includes(name));
+    this.#mainLabels = mainLabels(groupBy);
+    this.#leftCount = Math.floor(MAX_REPORTED_STEPS / 2 / stepCount);
+  }
+
+  /** Tells whether the group with these labels has a place, and may be reported with it. */
+  admits(labels: Labels): boolean {
+    if (labels.every(({ name }) => this.baseLabels.includes(name))) return false;
+    const main = JSON.stringify(labels.filter(({ name }) => this.#mainLabels.includes(name)));
+    const places = this.#admitted.get(main) ?? this.#admitted.set(main, new Set()).get(main)!;
+    const key = JSON.stringify(labels);
+    if (places.has(key)) return true;
+    if (places.size === MAX_PLACES || this.#leftCount === 0) return false;
+    places.add(key);
+    this.#leftCount--;
+    return true;
+  }
+
+  /** Like {@link groupSeries}. Places are admitted in the `order` of their series. */
+  group<Series extends { readonly labels: Labels }>(
+    series: readonly Series[],
+    order: (a: Series, b: Series) => number,
+  ): Map<string, Series[]> {
+    // The series of a group share one array of labels.
+    const groups = Map.groupBy(series.toSorted(order), ({ labels }) => labels);
+    for (const labels of groups.keys()) if (!this.admits(labels)) groups.delete(labels);
+    const others = series.filter(({ labels }) => !groups.has(labels));
+    return new Map([
+      ...Array.from(groups, ([labels, own]) => [JSON.stringify(recordOf(labels)), own] as const),
+      ...groupSeries(others, this.baseLabels),
+    ]);
+  }
+}
 
 /** @throws {InvalidArgumentError} if the report would be too large with this many groups. */
 export function checkGroupCount(count: number, { stepCount, groupBy }: UsageQuery): void {

@@ -1,10 +1,9 @@
-import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
   addTally,
   emptyTally,
-  type LabeledUsage,
   type LabelTally,
   measureUsage,
+  mergeUsage,
   type SeriesProfiles,
   tallyOf,
 } from "@hearth/analysis/usage";
@@ -13,16 +12,16 @@ import { checkLabelListSize, labelListEntrySize, type Labels, withQueriedProfile
 import { LabelSetTable } from "@hearth/labels/sets";
 import { Intervals, ProfileCounter, profilesInRow, SharedProfiles } from "@hearth/profile";
 import { DEFAULT_INTERVAL_MS } from "@hearth/profile/cadence";
-import type { UsageQuery, UsageReportSchema, Proration } from "@hearth/proto/hearth/query/v1";
+import type { UsageQuery, Proration } from "@hearth/proto/hearth/query/v1";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { ProratedInterval } from "../../leaf/select/prorate.ts";
-import { checkGroupCount, groupSeries, InstanceGroups } from "./usage-groups.ts";
+import { checkGroupCount, InstanceGroups, PlaceQuota } from "./usage-groups.ts";
 import { type ObservedDataset, rowReader, rowValue } from "../time-series/observations.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
 import { runsAccumulator } from "./runs-query.ts";
 import { MinuteUsage } from "./minute-usage.ts";
-import { encodeUsage } from "./encode-usage.ts";
+import { encodeUsage, type Report } from "./encode-usage.ts";
 
 export function usageAccumulator(
   query: UsageQuery,
@@ -70,9 +69,6 @@ interface Series {
   lastRow: number;
 }
 
-/** Generated types have no read-only lists. Encoding changes nothing, so a cast saves a copy. */
-type ReportedGroup = LabeledUsage & { sums: number[]; counts: number[] };
-
 const NO_ROW = -1;
 
 /**
@@ -93,6 +89,7 @@ export class UsageSum {
   readonly #profiles = new ProfileCounter();
   readonly #shared = new SharedProfiles();
   readonly #proration: Proration | undefined;
+  readonly #places: PlaceQuota;
   readonly #minutes: MinuteUsage;
   readonly #instances: InstanceGroups | undefined;
   readonly #tallies = new Map<string, LabelTally>();
@@ -102,11 +99,13 @@ export class UsageSum {
   constructor(query: UsageQuery, proration?: Proration) {
     this.#proration = proration;
     this.#query = query;
-    this.#minutes = new MinuteUsage(query);
+    this.#places = new PlaceQuota(query);
+    this.#minutes = new MinuteUsage(query, this.#places);
     this.#instances = query.byInstance ? new InstanceGroups() : undefined;
   }
 
   add(dataset: ObservedDataset, selected: Uint32Array): void {
+    if (selected.length === 0) return;
     const { rows, includes, resolutionMs = 0, isRollup } = dataset;
     const intervals = dataset.intervals ?? new Intervals(typedRows(dataset));
     const counted = new ProratedInterval(intervals, this.#proration);
@@ -143,9 +142,13 @@ export class UsageSum {
     }
   }
 
-  report(): MessageInitShape<typeof UsageReportSchema> {
+  report(): Report {
     const all = [...this.#series.values()];
-    const byGroup = this.#instances?.group(all) ?? groupSeries(all, this.#query.groupBy);
+    // In a long range, most instances have been replaced, and the latest matter most.
+    const { timesMs } = this.#rows;
+    const byGroup =
+      this.#instances?.group(all) ??
+      this.#places.group(all, (a, b) => timesMs[b.lastRow]! - timesMs[a.lastRow]!);
     checkGroupCount(byGroup.size, this.#query);
     const groups = Array.from(byGroup, ([key, series]) => {
       const sources = this.#sourcesOf(series).map((source) => this.#shareOf(this.#rowsOf(source)));
@@ -158,8 +161,12 @@ export class UsageSum {
     });
     for (const source of this.#sourcesOf(all.filter(({ tallied }) => tallied !== undefined)))
       this.#tallySource(source);
+    // Most groups have both sums and recent rows. Adding them here halves the report.
+    const parts = Map.groupBy([...groups, ...this.#minutes.report()], ({ labels }) => JSON.stringify(labels));
     return {
-      groups: [...groups, ...this.#minutes.report()] as ReportedGroup[],
+      groups: Array.from(parts.values(), (own) =>
+        own.length > 1 ? { labels: own[0]!.labels, ...mergeUsage(own, this.#query) } : own[0]!,
+      ),
       tallies: [...this.#tallies.values()],
       valueCount: this.#valueCount,
     };

@@ -58,6 +58,7 @@ export async function fetchUsage(
       sections: sectionsFor(selector),
       proration,
       wholeSums,
+      ...(query.onlyEndpoints && { onlyEndpoints: true }),
       ...(byInstance && { maxLeaves: MAX_INSTANCE_LEAVES }),
       allowedDownsampling: allowedDownsamplingOf(query, grid),
     },

@@ -7099,6 +7099,10 @@ components:
           items:
             type: string
           description: 32 hexadecimal digits each.
+        includeIdle:
+          type: boolean
+          description: For wall time, locks and blocking, the threads that wait for work are left out unless
+            this is set. See docs/concepts/flame-graphs.md#idle-frames.
     hearth.v1.ScrapeProblem:
       type: object
       properties:

@@ -28,7 +28,7 @@ export interface TopOptions {
   readonly list: "calls" | "libraries" | "self" | "total";
   readonly search?: string | undefined;
   readonly limit: number;
-  /** Whether idle frames, where threads wait for work, are listed. A search always lists them. */
+  /** Whether idle frames, where threads wait for work, are listed. A search lists those that were read. */
   readonly idle?: boolean | undefined;
   /** Whether to look up the source line of each call. On a server, that takes a query for each. */
   readonly showsLines?: boolean;
@@ -100,7 +100,11 @@ export async function analyzeForLists(
   source: Source,
   { search = "", limit, idle }: Pick<TopOptions, "search" | "limit" | "idle">,
 ): Promise<{ analysis: ProfileAnalysis; notes: Block[] }> {
-  const all = await source.analyze({ maxRows: MIN_READ_ROWS + 2 * limit, search });
+  const all = await source.analyze({
+    maxRows: MIN_READ_ROWS + 2 * limit,
+    search,
+    includeIdle: Boolean(idle),
+  });
   if (idle || search !== "") return { analysis: all, notes: [] };
   const { analysis, note } = withoutIdleRows(all);
   return { analysis, notes: note === "" ? [] : [paragraph(note, "quiet")] };

@@ -89,15 +89,6 @@ describe("the explanation of a peak", () => {
     );
   });
 
-  it("finds a waiting endpoint that leaves the wall time as it was", async () => {
-    const fleet = await fleetOf("wall:wall:nanoseconds:wall:nanoseconds", 1, (minute) => [
-      { costs: { idle: isHot(minute) ? 29 : 30 } },
-      { costs: { list: 0.1 }, labels: { endpoint: "/list" } },
-      { costs: { sleep: isHot(minute) ? 1.01 : 0.01 }, labels: { endpoint: "/pay" } },
-    ]);
-    expect(await fleet.explain()).toMatch(/endpoint=\/pay.*main\.sleep/u);
-  });
-
   it.each([
     { pods: [2, 7], want: "pod=p2 or p7" },
     { pods: [1, 3, 5, 7, 9], want: "zone=z1" },

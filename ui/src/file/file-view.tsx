@@ -71,6 +71,7 @@ function FileProfile({ id, file, worker, content, prefixes }: FileProfileProps):
           {format} · {formatBytes(file.size)}
         </span>
         <TypePicker
+          isFile
           value={typeIds[index]!}
           typeIds={typeIds}
           onChange={(typeId) => setParams({ sample: String(typeIds.indexOf(typeId)), focus: "", fn: "" })}

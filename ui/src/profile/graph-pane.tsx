@@ -1,4 +1,5 @@
 import { parseFunctionName } from "@hearth/analysis";
+import { isWaiting } from "@hearth/analysis/usage";
 import { formatShare, plural, type Format } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
@@ -103,7 +104,9 @@ function WholeGraph(props: GraphPaneProps): VNode {
   return (
     <div class="fill" aria-busy={detail.isLoading}>
       {detail.error && <ErrorState error={detail.error} onRetry={detail.retry} />}
-      {busy.note && !isFocusIdle && <IdleNote note={busy.note} />}
+      {(busy.note ? !isFocusIdle : isWaiting(source.selection?.typeId ?? "")) && (
+        <IdleNote note={busy.note} />
+      )}
       <LinkedGraph {...props} tree={visible} rootLabel={rootLabel} kind="profile" />
       <div class="zoom-actions">
         <FoldToggle />

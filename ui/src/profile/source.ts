@@ -16,8 +16,10 @@ export interface Source<Result extends Graphs = ProfileAnalysis> {
   readonly load: (options: SourceOptions, signal?: AbortSignal) => Promise<Result>;
 }
 
-export function serverSource(selection: Selection): Source {
-  const key = analysisFields(selection);
+/** @param showsIdle - whether the server includes idle threads in a type that measures waiting. */
+export function serverSource(selection: Selection, showsIdle = false): Source {
+  const fields = analysisFields(selection);
+  const key = showsIdle ? { ...fields, filter: { ...fields.filter, includeIdle: true } } : fields;
   return {
     key,
     selection,

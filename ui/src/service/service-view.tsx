@@ -190,7 +190,7 @@ function Profile({ service, selection }: ServiceProps & { readonly selection: Se
   const cause = service.peak.data?.explanation?.line;
   return (
     <ProfilePanel
-      source={serverSource(selection)}
+      source={serverSource(selection, type.isWaiting && get("idle") === "show")}
       format={type.formatTotal}
       gaugeTotal={type.isGauge ? (usage?.level ?? NaN) : undefined}
       unfilteredTotal={selection.filter && usage?.total}

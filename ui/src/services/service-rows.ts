@@ -4,7 +4,7 @@ import { isOpen, isRegression } from "@hearth/findings/verdicts";
 import { urgencyOf } from "@hearth/reports/text/events";
 import { compareNames, shortServiceName } from "@hearth/reports/text/names";
 import { plural } from "@hearth/reports/text/numbers";
-import { typeParam, type ProfileType } from "@hearth/reports/text/profile-types";
+import { type ProfileType, typeParam, waitingTypeIds } from "@hearth/reports/text/profile-types";
 
 import { linkTo } from "../address/router.ts";
 import { type ListedEvent, mostUrgent } from "../changes/listed-events.ts";
@@ -25,10 +25,7 @@ const NO_CHANGES: Omit<ServiceChanges, "serviceName"> = {
 
 const GROUP_NAMES = new Map([
   ["process_cpu", "CPU"],
-  ["mutex", "locks"],
-  ["block", "blocking"],
   ["goroutine", "goroutines"],
-  ["wall", "wall time"],
 ]);
 
 /**
@@ -142,9 +139,11 @@ export function summarizeRegressions(rows: readonly ServiceRow[]): string {
     .join(" ");
 }
 
-/** Groups profile types under a few words, such as "CPU", "memory" and "locks". */
+/** Groups profile types under a few words, such as "CPU", "memory" and "waiting". */
 export function groupTypes(typeIds: readonly string[]): Map<string, string[]> {
-  return Map.groupBy(typeIds, (id) => {
+  const waiting = waitingTypeIds(typeIds);
+  return Map.groupBy([...typeIds.filter((id) => !waiting.includes(id)), ...waiting], (id) => {
+    if (waiting.includes(id)) return "waiting";
     const group = id.replace(/:.*/u, "");
     return GROUP_NAMES.get(group) ?? group;
   });

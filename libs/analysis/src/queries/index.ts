@@ -19,6 +19,7 @@ export {
   totalsByService,
 } from "./function-data.ts";
 export {
+  defaultSelector,
   HAS_STACK_TRACES,
   type Matcher,
   PROFILE_TYPE_LABEL,

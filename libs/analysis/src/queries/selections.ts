@@ -2,6 +2,8 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type LabelMatcherSchema, MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { SampleFilter } from "@hearth/proto/hearth/v1";
 
+import { isWaiting } from "../usage/waiting.ts";
+
 /** A label matcher in the protobuf form that the metastore and the query backends expect. */
 export type Matcher = MessageInitShape<typeof LabelMatcherSchema>;
 
@@ -76,6 +78,18 @@ export interface SampleSelection {
   readonly selector?: SampleSelector | undefined;
   /** If set, each profile counts by the share of its duration that lies in the range. */
   readonly proration?: Proration | undefined;
+}
+
+/**
+ * Returns the selector of a query without a filter. Our own views leave out idle threads, if the
+ * matchers select a type that measures waiting.
+ */
+export function defaultSelector(matchers: readonly Matcher[]): SampleSelector | undefined {
+  const isWaitingType = ({ name, type, value = "" }: Matcher): boolean =>
+    name === PROFILE_TYPE_LABEL && type === MatchType.EQUAL && isWaiting(value);
+  if (!matchers.some(isWaitingType)) return undefined;
+  const lists = { withFunctions: [], withoutFunctions: [], profileIds: [], spanIds: [], traceIds: [] };
+  return { ...lists, idsInLabels: true, withoutIdle: true };
 }
 
 /**

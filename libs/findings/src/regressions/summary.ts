@@ -136,7 +136,7 @@ function describeCost({ change, changeLow, changeHigh }: Measured, context: Summ
   const [low, high] = [changeLow, changeHigh].map((end) => Math.max(0, end * Math.sign(change)));
   const range = `${Math.round(100 * Math.min(low!, high!))}–${percent(Math.max(low!, high!))}`;
   const resource = resourceOf(profileTypeId);
-  // Wall time includes idle threads, so its percentage can be small while requests wait long.
+  // A percentage of wall time does not tell how much longer requests wait.
   const isTimed = resource === "time" && level !== undefined && profileTypeId.includes(":nanoseconds:");
   return (
     `${version ? `${asWord(version)} needs` : "The service now uses"} about ${percent(change)} ` +

@@ -1,7 +1,7 @@
 /*
- * Waiting does not follow the load as CPU time does. Idle threads wait as long as ever, and twice
- * the requests meet at a lock four times as often. So shares prove little, and a wait must have
- * grown by more than a usual change in load could explain.
+ * Waiting does not follow the load as CPU time does. Twice the requests meet at a lock four times
+ * as often. So shares prove little, and a wait must have grown by more than a usual change in load
+ * could explain.
  */
 import { isWaiting } from "@hearth/analysis";
 import { mean, median, sum } from "@hearth/analysis/statistics";

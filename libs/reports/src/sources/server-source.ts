@@ -19,6 +19,7 @@ import {
   typeOfLevels,
   typeParam,
   type ProfileType,
+  WITHOUT_IDLE,
 } from "../text/profile-types.ts";
 import type { TimeRange } from "../text/time-range.ts";
 import { NoDataError, quote, suggest } from "./errors.ts";
@@ -105,7 +106,8 @@ export class ServerSource implements Source {
   /** Names the selection and its time, with an optional amount in between. */
   describe(amount = ""): Text {
     const note = this.#omitsEbpf ? `. ${OMITTED_EBPF} The filter ${EBPF_FILTER} shows them.` : "";
-    return text`${this.type.name} of ${value(this.name)}${amount}, ${describePeriod(this.range)}${note}`;
+    const idle = this.type.isWaiting ? ` ${WITHOUT_IDLE}` : "";
+    return text`${this.type.name} of ${value(this.name)}${amount}${idle}, ${describePeriod(this.range)}${note}`;
   }
 
   get jsonFields(): object {
@@ -123,10 +125,11 @@ export class ServerSource implements Source {
     return { profileTypeId: this.type.id, labelSelector: this.selector, ...rangeFields(this.range) };
   }
 
-  analyze(options: ListOptions): Promise<ProfileAnalysis> {
+  analyze({ includeIdle, ...options }: ListOptions): Promise<ProfileAnalysis> {
     const maxNodes = options.functionName ? MAX_GRAPH_NODES : 0;
     return this.server.analysis("analyzeProfile", {
       ...this.fields,
+      ...(includeIdle && { filter: { includeIdle } }),
       options: { ...options, omitGraph: true, maxNodes },
     });
   }

@@ -44,6 +44,8 @@ export interface ListOptions {
   readonly search?: string;
   /** The function whose callers and callees are wanted. */
   readonly functionName?: string;
+  /** Whether a server includes idle threads. A file always does. */
+  readonly includeIdle?: boolean;
 }
 
 export interface LabelBreakdown {

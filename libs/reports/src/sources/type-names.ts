@@ -1,6 +1,12 @@
 import { KNOWN_TYPES, knownType, withEquivalents, type KnownType } from "@hearth/labels/known-types";
 
-import { isEquivalentType, profileType, sortTypeIds, type ProfileType } from "../text/profile-types.ts";
+import {
+  isEquivalentType,
+  profileType,
+  sortTypeIds,
+  type ProfileType,
+  waitingTypeIds,
+} from "../text/profile-types.ts";
 import { NoDataError, quote, quoteIfNeeded } from "./errors.ts";
 
 /** Short names for the profile types that every SDK calls something else. */
@@ -19,7 +25,7 @@ const SHORT_NAMES: Readonly<Record<string, readonly KnownType[]>> = {
 /** Naming all types takes quadratic time, and a service may have a thousand. */
 const MAX_NAMED_TYPES = 30;
 
-export const TYPE_NAMES: readonly string[] = Object.keys(SHORT_NAMES);
+export const TYPE_NAMES: readonly string[] = [...Object.keys(SHORT_NAMES), "waiting"];
 
 /**
  * Returns the profile type that the user means.
@@ -49,7 +55,7 @@ export function reportedType(id: string): ProfileType {
  */
 export function nameTypes(typeIds: readonly string[]): string[] {
   const sorted = sortTypeIds(typeIds);
-  const short = TYPE_NAMES.map((name) => ({ name, id: findType(name, sorted) }));
+  const short = Object.keys(SHORT_NAMES).map((name) => ({ name, id: findType(name, sorted) }));
   const names = sorted.slice(0, MAX_NAMED_TYPES).map((id) => {
     const [kind = "", sampleType = ""] = id.split(":");
     return quoteIfNeeded(
@@ -62,6 +68,7 @@ export function nameTypes(typeIds: readonly string[]): string[] {
 }
 
 function findType(wanted: string, sorted: readonly string[]): string | undefined {
+  if (wanted === "waiting") return waitingTypeIds(sorted)[0];
   const name = wanted === "heap" ? "inuse" : wanted;
   const types = Object.hasOwn(SHORT_NAMES, name) ? SHORT_NAMES[name] : undefined;
   return (

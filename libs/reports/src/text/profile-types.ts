@@ -1,3 +1,4 @@
+import { isWaiting } from "@hearth/analysis/usage";
 import { commonHeapId, isGauge as isGaugeType, KNOWN_TYPES, knownType } from "@hearth/labels/known-types";
 
 import { compareNames } from "./names.ts";
@@ -18,6 +19,8 @@ export interface ProfileType {
   /** Whether each profile is a snapshot, such as the live heap, instead of covering a period. */
   readonly isGauge: boolean;
   readonly isCpu: boolean;
+  /** Whether it is wall time, locks or blocking, from which a server leaves out idle threads. */
+  readonly isWaiting: boolean;
   readonly formatTotal: Format;
   /** Formats a level, given in the sample's unit. For CPU, 2e9 becomes "2.00 cores". */
   readonly formatLevel: Format;
@@ -28,6 +31,12 @@ export interface ProfileType {
 }
 
 const TITLES_IN_MENU_ORDER = [...new Set(Object.values(KNOWN_TYPES).flatMap(({ title }) => title ?? []))];
+
+/** Each of these sees more kinds of waits than the next. Java's locks lack read-write locks. */
+const WAITING_TITLES = [KNOWN_TYPES.wall, KNOWN_TYPES.block, KNOWN_TYPES.mutex].map(({ title }) => title);
+
+/** This note goes with all numbers of a type that {@link ProfileType.isWaiting}. */
+export const WITHOUT_IDLE = "without idle threads";
 
 const NANOS_PER_UNIT = new Map([
   ["nanoseconds", 1],
@@ -47,7 +56,8 @@ export function profileType(id: string): ProfileType {
   const formatShortLevel: Format = (level) =>
     nanos ? formatNumber((level * nanos) / 1e9) : formatTotal(level) + (isGauge ? "" : "/s");
   const formatLevel: Format = (level) => `${formatShortLevel(level)} ${levelUnit}`.trimEnd();
-  return { id, name, unit, isGauge, isCpu, formatTotal, formatLevel, formatShortLevel, levelUnit };
+  const formats = { formatTotal, formatLevel, formatShortLevel };
+  return { id, name, unit, isGauge, isCpu, isWaiting: isWaiting(id), ...formats, levelUnit };
 }
 
 /**
@@ -81,6 +91,16 @@ export function sortTypeIds(ids: Iterable<string>): string[] {
   return Array.from(new Set(ids), (id) => ({ id, rank: rankOf(id) }))
     .sort((a, b) => a.rank - b.rank || compareNames(a.id, b.id))
     .map(({ id }) => id);
+}
+
+/** Returns the types that measure waiting. The first is the one that "Waiting" stands for. */
+export function waitingTypeIds(ids: Iterable<string>): string[] {
+  const rank = (id: string): number =>
+    WAITING_TITLES.indexOf(knownType(id)?.title) + 1 ||
+    WAITING_TITLES.length + (NANOS_PER_UNIT.has(id.split(":")[2]!) ? 1 : 2);
+  return sortTypeIds(ids)
+    .filter(isWaiting)
+    .sort((a, b) => rank(a) - rank(b));
 }
 
 /**

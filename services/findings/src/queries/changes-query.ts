@@ -122,12 +122,14 @@ export function planChanges(
       // total. See docs/concepts/charts.md#gauges.
       grid: gridOver(period, listsHeaps || isGauge(chosenType ?? "") ? MAX_CHART_STEPS : 1),
       groupBy: [SERVICE_NAME_LABEL, ...typeLabels],
+      withoutIdle: true,
     }),
     query: {
       range: period && { ...period, startMs: Math.max(grid.startMs, oldestMs) },
       matchers,
       grid,
       groupBy: [SERVICE_NAME_LABEL, ...WORKLOAD_LABELS, ...VERSION_LABELS, ...typeLabels],
+      withoutIdle: true,
     },
     options: {
       periodSteps,

@@ -3,9 +3,8 @@ import {
   oneStep,
   type SampleSelection,
   selectsSpans,
-  type UsageQuery,
 } from "@hearth/analysis/queries";
-import { isGauge, isWaiting, mergeUsage } from "@hearth/analysis/usage";
+import { isGauge, mergeUsage } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { ComparedSelection } from "@hearth/findings";
 import {
@@ -17,18 +16,11 @@ import {
 } from "@hearth/findings/peak-sides";
 import { choosePeriods, gridAround, type Period } from "@hearth/findings/periods";
 import { formatProfileType, parseProfileType, parseSelector } from "@hearth/labels";
-import { ENDPOINT_LABELS } from "@hearth/labels/identity";
-import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import type { ExplainPeakRequest } from "@hearth/proto/hearth/v1";
 
 import type { FindingsCall } from "../findings-call.ts";
 import type { ExplanationTask } from "../tasks/analysis-responses.ts";
 import { runTask } from "../tasks/run-task.ts";
-
-/**
- * Matches the samples that have no label for their endpoint (kind of request), like `span_name`.
- */
-const NO_ENDPOINT = ENDPOINT_LABELS.map((name) => ({ name, type: MatchType.EQUAL, value: "" }));
 
 /**
  * Fetches the inputs of `ExplainPeak`. Totals are enough to find the peak (side B), an ordinary
@@ -158,19 +150,8 @@ async function fetchPeriods(selection: SampleSelection, request: ExplainPeakRequ
   const around = { startMs: grid.startMs, endMs: Math.round(grid.startMs + grid.stepCount * grid.stepMs) };
   const query = { ...during(around, selection), grid };
   // One group is small enough to decode on the main thread.
-  const fetchTotal = async (own: UsageQuery) =>
-    mergeUsage(decodeUsage(await call.fetchUsage(own)).groups, grid);
-  const usage = await fetchTotal(query);
-  const options = { grid, window, isGauge: gauge };
-  const periods = choosePeriods(usage, options, baseline);
-  if (window || !periods || !isWaiting(request.profileTypeId)) return periods;
-
-  // A thread that waits in a request instead of in its pool leaves the total waiting time as it
-  // was. So we search the samples that have an endpoint, if there are any.
-  const rest = await fetchTotal({ ...query, matchers: [...query.matchers, ...NO_ENDPOINT] });
-  if (rest.total >= usage.total) return periods;
-  const sums = usage.sums.map((sum, step) => Math.max(0, sum - rest.sums[step]!));
-  return { ...(choosePeriods({ ...usage, sums }, options) ?? periods), noise: periods.noise };
+  const usage = mergeUsage(decodeUsage(await call.fetchUsage(query)).groups, grid);
+  return choosePeriods(usage, { grid, window, isGauge: gauge }, baseline);
 }
 
 function windowOf({ start, end, windowStart, windowEnd }: ExplainPeakRequest): Period | undefined {

@@ -1,5 +1,10 @@
 import { aggregateStepMs } from "@hearth/analysis/aggregate-layout";
-import { HAS_STACK_TRACES, PROFILE_TYPE_LABEL, type SampleSelection } from "@hearth/analysis/queries";
+import {
+  defaultSelector,
+  HAS_STACK_TRACES,
+  PROFILE_TYPE_LABEL,
+  type SampleSelection,
+} from "@hearth/analysis/queries";
 import { isGauge } from "@hearth/analysis/usage";
 import type {
   ComparedSelection,
@@ -121,8 +126,10 @@ function selectionOf(
 ): SampleSelection {
   const { maxQueryLookbackMs } = call.limits;
   const oldestMs = maxQueryLookbackMs > 0 ? call.clock.nowMs() - maxQueryLookbackMs : -Infinity;
+  const matchers = call.parseMatchers(labelSelector, profileTypeId);
   return {
-    matchers: call.parseMatchers(labelSelector, profileTypeId),
+    matchers,
+    selector: defaultSelector(matchers),
     range: end > oldestMs ? { startMs: Math.max(start, oldestMs), endMs: end - 1 } : undefined,
   };
 }

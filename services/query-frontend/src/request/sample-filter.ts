@@ -1,3 +1,4 @@
+import { defaultSelector } from "@hearth/analysis/queries";
 import type { SampleSelector } from "@hearth/analysis/selections";
 import { InvalidArgumentError } from "@hearth/errors";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
@@ -30,7 +31,10 @@ type IdField = keyof typeof ID_PARSERS;
  *
  * @throws {InvalidArgumentError} if an ID is malformed, or if the filter exceeds a limit.
  */
-export function filteredSelection(all: readonly Matcher[], filter?: SampleFilter): FilteredSelection {
+export function filteredSelection(
+  all: readonly Matcher[],
+  filter?: Partial<SampleFilter>,
+): FilteredSelection {
   const selector = {
     withFunctions: functionNames("filter.with_functions", filter?.withFunctions ?? []),
     withoutFunctions: functionNames("filter.without_functions", filter?.withoutFunctions ?? []),
@@ -45,16 +49,18 @@ export function filteredSelection(all: readonly Matcher[], filter?: SampleFilter
     else matchers.push(matcher);
   }
   const isEmpty = Object.values(selector).every((list) => list.length === 0);
-  return { matchers, selector: isEmpty ? undefined : { ...selector, idsInLabels: true } };
+  const usual = filter?.includeIdle ? undefined : defaultSelector(matchers);
+  return { matchers, selector: isEmpty ? usual : { ...usual, ...selector, idsInLabels: true } };
 }
 
 /**
  * Returns the part of a selector that selects whole profiles, which is their IDs. Rates and means
  * are based on the duration and count of all those profiles, including the ones that lack the
- * wanted functions or spans.
+ * wanted functions or spans. Idle threads stay left out, since that needs no samples.
  */
 export function profilesOf(selector: SampleSelector | undefined): Partial<SampleSelector> | undefined {
-  return selector?.profileIds.length ? { profileIds: selector.profileIds, idsInLabels: true } : undefined;
+  const { profileIds = [], withoutIdle = false } = selector ?? {};
+  return profileIds.length > 0 || withoutIdle ? { profileIds, withoutIdle, idsInLabels: true } : undefined;
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Estimate } from "@hearth/analysis/estimate";
-import type { FunctionData } from "@hearth/analysis/queries";
+import { defaultSelector, type FunctionData } from "@hearth/analysis/queries";
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, formatProfileType } from "@hearth/labels";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
@@ -52,12 +52,8 @@ export async function fetchTopFunctionsTask(
   const byType = new Map<string, FunctionData>();
   const estimates: Estimate[] = [];
   for (const value of new Set(types.toSorted())) {
-    const sides = [
-      withProration(frontend, {
-        range,
-        matchers: [...matchers, { name: PROFILE_TYPE_LABEL, value, type: MatchType.EQUAL }],
-      }),
-    ];
+    const ofType = [...matchers, { name: PROFILE_TYPE_LABEL, value, type: MatchType.EQUAL }];
+    const sides = [withProration(frontend, { range, matchers: ofType, selector: defaultSelector(ofType) })];
     byType.set(
       value,
       await fetchFunctions(

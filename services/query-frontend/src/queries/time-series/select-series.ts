@@ -1,5 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { selectsIds } from "@hearth/analysis/queries";
+import { isWaiting } from "@hearth/analysis/usage";
 import { formatProfileType } from "@hearth/labels";
 import { INSTANCE_LABELS } from "@hearth/labels/identity";
 import { isGauge } from "@hearth/labels/known-types";
@@ -45,6 +46,7 @@ export async function selectSeries(
         : { aggregation: request.aggregation === TimeSeriesAggregationType.AVERAGE ? "average" : "sum" }),
       callSite: callSite(request.stackTraceSelector),
       frameFilter: frameFilter(request.stackTraceSelector),
+      withoutIdle: Boolean(call.wantsMeanPerInstance) && isWaiting(formatProfileType(profileType)),
       exemplars: exemplarKind(request.exemplarType),
       limit: Math.max(0, Number(request.limit ?? 0n)),
       // An instance that was busy for a few minutes can have the smallest total of all.
@@ -89,7 +91,8 @@ export async function getGroupTotals(
       ...labelMatchers(request.labelSelectors, "parsing label selector"),
       ...profileSelection(request.profileTypeId, "{}").matchers,
     ],
-    request.filter,
+    // Recording rules must agree with Grafana's charts, which have the idle threads.
+    { ...request.filter, includeIdle: true },
   );
   const groupBy = distinctGroupLabels(request.groupBy);
   const range = halfOpenRange(frontend, request, call);

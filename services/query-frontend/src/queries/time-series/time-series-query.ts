@@ -31,6 +31,8 @@ export interface TimeSeriesQuery {
    */
   readonly callSite: readonly string[];
   readonly frameFilter?: StackFrameFilter | undefined;
+  /** Whether to leave out idle threads. Only a type that measures waiting may set it. */
+  readonly withoutIdle?: boolean;
   readonly exemplars: "profile" | "span" | false;
   /** The maximum number of series to return, or 0 for no limit. */
   readonly limit: number;
@@ -79,6 +81,7 @@ export async function fetchTimeSeries(
         groupBy,
         callSite: [...callSite],
         frameFilter,
+        ...(query.withoutIdle && { selector: { callSite: [...callSite], frameFilter, withoutIdle: true } }),
         exemplars: exemplars !== false,
         spanExemplars: exemplars === "span",
         // Only a backend that sees all profiles can tell which series have the largest sums.

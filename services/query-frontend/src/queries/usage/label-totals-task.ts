@@ -33,6 +33,7 @@ export async function fetchLabelTotalsTask(
     ...filteredSelection(labelMatchers([request.labelSelector || "{}"], "parsing label selector")),
     groupBy: [PROFILE_TYPE_LABEL],
     talliedType: profileTypeId,
+    withoutIdle: true,
   };
   const ofType = { name: PROFILE_TYPE_LABEL, type: MatchType.EQUAL, value: profileTypeId };
   const [usage, timeSeries, rateDuration] = await Promise.all([

@@ -106,8 +106,8 @@ export class ServerSource implements Source {
   /** Names the selection and its time, with an optional amount in between. */
   describe(amount = ""): Text {
     const note = this.#omitsEbpf ? `. ${OMITTED_EBPF} The filter ${EBPF_FILTER} shows them.` : "";
-    const idle = this.type.isWaiting ? ` ${WITHOUT_IDLE}` : "";
-    return text`${this.type.name} of ${value(this.name)}${amount}${idle}, ${describePeriod(this.range)}${note}`;
+    const idle = this.type.isWaiting ? `, ${WITHOUT_IDLE}` : "";
+    return text`${this.type.name} of ${value(this.name)}${idle}${amount}, ${describePeriod(this.range)}${note}`;
   }
 
   get jsonFields(): object {

@@ -11,7 +11,7 @@ const IDLE = endsWithAny(String.raw`\(idle\) Non.JS.threads.activity ThreadPoolE
   Epoll(?:EventLoop|IoHandler)\.epollWait\w* SingleThreadEventExecutor\.takeTask TaskRunner\.awaitTaskToRun
   ServerSocket(?:ChannelImpl)?\.accept StandardServer\.await
   ReferenceQueue\.remove waitForReferencePendingList CompileQueue::get WatcherThread::sleep
-  os::signal_wait CallJavaMainInNewThread Threads::destroy_vm SyncWorker\.wait Arbiter\.sleep
+  os::signal_wait CallJavaMainInNewThread Threads::destroy_vm SyncWorker\.wait Arbiter\.(?:sleep|wait_for_signals)
   Profiler::timerLoop`);
 
 /** These loops also run the work, so only they themselves and their direct waits are idle. */

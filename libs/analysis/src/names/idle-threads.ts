@@ -21,6 +21,9 @@ const START = endsWithAny(String.raw`(?:lang[./]|Innocuous)Thread\.run(?:With)? 
   Thread\._bootstrap(?:_inner)? (?<![./])Thread\.run threading\.py:(?:run|_bootstrap(?:_inner)?)
   Threading[!.](?:Thread\.StartCallback|Thread[.+]StartHelper\.\w+|ExecutionContext\.Run\w*)`);
 
+/** Some profilers put the process and the thread before the first frame. */
+const THREAD_NAME = /^(?:process \d|thread \(|\[.{0,200} tid=)/u;
+
 /** The standard libraries wait for a message, a connection or a time with these functions. */
 const WAIT = endsWithAny(String.raw`\w{0,40}(?:Queue|Deque)\.(?:take|poll|get) Thread\.[sS]leep
   Object\.wait \w{0,40}\$ConditionObject\.await\w* (?:LockSupport|Unsafe)\.park\w* SelectorImpl\.select
@@ -40,26 +43,26 @@ const HANDLER = /(?:^|[.:])(?:[hH]andle(?:r|Conn\w{0,8}|Request)?|serve)$/u;
 /** The role of a frame is a set of these bits. */
 const ROLE = {
   start: 1,
-  closure: 2,
-  wait: 4,
-  partOfLoop: 8,
-  handler: 16,
-  request: 32,
-  idle: 64,
-  namedLoop: 128,
-  waitOfNamedLoop: 256,
-  deepLoop: 512,
+  wait: 2,
+  partOfLoop: 4,
+  handler: 8,
+  request: 16,
+  idle: 32,
+  namedLoop: 64,
+  waitOfNamedLoop: 128,
+  deepLoop: 256,
 };
 
 /** Where a thread is, after some frames of its stack. The root has the state 0. */
-const STATE = { start: 0, closure: 1, loop: 2, namedLoop: 3, work: 4, idle: 5, request: 6 };
+const STATE = { start: 0, loop: 1, namedLoop: 2, work: 3, idle: 4, request: 5 };
 
 /** Returns all that {@link stateAfter} needs to know of a frame. */
 export function frameRoleOf({ name, identity, isSkipped }: IdentifiedFrame): number {
   const kind = idleKindOf(identity);
+  // Go's `go f(x)` and `go func() { f(x) }()` both put a closure before the thread's function.
+  const isStart = isSkipped || isNamedClosure(name) || START.test(identity) || THREAD_NAME.test(name);
   return (
-    (isSkipped || START.test(identity) ? ROLE.start : 0) |
-    (isNamedClosure(name) ? ROLE.closure : 0) |
+    (isStart ? ROLE.start : 0) |
     (WAIT.test(identity) ? ROLE.wait : 0) |
     (PART_OF_LOOP.test(identity) ? ROLE.partOfLoop : 0) |
     (DEEP_LOOP.test(identity) ? ROLE.deepLoop : 0) |
@@ -80,10 +83,8 @@ export function stateAfter(state: number, role: number): number {
   if (role & ROLE.wait || (state === STATE.namedLoop && role & ROLE.waitOfNamedLoop)) return STATE.idle;
   if (state === STATE.loop || state === STATE.namedLoop)
     return role & ROLE.partOfLoop ? STATE.loop : STATE.work;
-  if (role & ROLE.start) return state;
-  if (role & ROLE.handler) return STATE.work;
-  // Go's `go f(x)` and `go func() { f(x) }()` both put a closure before the thread's function.
-  return state === STATE.start && role & ROLE.closure ? STATE.closure : STATE.loop;
+  if (role & ROLE.start) return STATE.start;
+  return role & ROLE.handler ? STATE.work : STATE.loop;
 }
 
 /** Tells whether a stack that ends in this state is that of an idle thread. */

@@ -33,6 +33,11 @@ describe("the idle part of a row", () => {
     ["a native thread without a stack", "libc.so.6.__futex_abstimed_wait_common"],
     ["Node.js's event loop", ":(idle):0"],
     ["a background goroutine", "main.start.gowrap1;main.(*Cache).expire;runtime.selectgo"],
+    [
+      "a goroutine of a group",
+      "run.(*Group).Run.func1;main.main.func15;scrape.(*Manager).Run;runtime.selectgo",
+    ],
+    ["a worker below the name of its process", `process 7:"uvicorn";${PYTHON};WorkerThread.run;Queue.get`],
     ["Go's main function", "runtime.main;main.main;sync.(*WaitGroup).Wait"],
     ["a Python consumer", `${PYTHON};consume;Queue.get;Condition.wait`],
     ["Python's event loop", `main;${ASYNCIO};EpollSelector.select`],

@@ -95,6 +95,7 @@ export {
   decodeSummedRows,
   hashesIntersect,
   profileHashes,
+  hasPlaceSums,
   PLACE_LABELS,
   type PlaceKind,
   SUMMED_INTERVALS_MS,

@@ -125,6 +125,19 @@ describe("sums by place", () => {
     },
   );
 
+  it("leave counts to the single rows", async () => {
+    const ofCounts = rows.map((row) =>
+      row.idle
+        ? row
+        : { ...row, labels: { ...row.labels, [TYPE]: "process_cpu:samples:count:cpu:nanoseconds" } },
+    );
+    const stored = await storeBlocks([{ level: 2, rows: ofCounts }], ROLLUP);
+    expect(await read(stored, byInstance)).toMatchObject({
+      totals: totalsOf("a", "b"),
+      datasets: ["blocks"],
+    });
+  });
+
   it("keep the latest of too many instances apart, and the total exact", async () => {
     const many = Array.from({ length: 1002 }, (_, id) => ({
       labels: { [TYPE]: CPU, service_name: "shop", pod: `pod-${id}` },

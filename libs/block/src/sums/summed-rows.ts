@@ -165,6 +165,12 @@ export class RowSummer {
     return keys;
   }
 
+  /** Lists all series of `index` in the result, even those that get no rows. */
+  addSeries(index: SeriesIndex, maxBytes: number): void {
+    const seriesOf = this.#seriesIn(index);
+    for (let series = 0; series < index.count && this.sizeBytes <= maxBytes; series++) seriesOf(series);
+  }
+
   build(): BuiltSums {
     const all = this.#sums;
     const sorted = [...this.#seriesNumbers.keys()].sort().map((key) => this.#seriesNumbers.get(key)!);

@@ -6,6 +6,7 @@ import { WORD } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import { buildSeriesIndex, type SeriesIndex } from "@hearth/labels";
 import { ENDPOINT_LABELS, INSTANCE_LABELS } from "@hearth/labels/identity";
+import { KNOWN_TYPES, knownType } from "@hearth/labels/known-types";
 import {
   DurationInferrer,
   Intervals,
@@ -48,6 +49,15 @@ export type SummedKind = keyof typeof SUMMED_INTERVALS_MS;
 export const PLACE_LABELS = { instances: INSTANCE_LABELS, endpoints: ENDPOINT_LABELS } as const;
 
 export type PlaceKind = keyof typeof PLACE_LABELS;
+
+/**
+ * Tells whether the sums by place cover a profile type. Counts of samples, objects and waits would
+ * double their size, and say no more than the time or the bytes that come with them.
+ */
+export function hasPlaceSums(profileTypeId: string): boolean {
+  const type = knownType(profileTypeId);
+  return type?.unit !== "count" || type === KNOWN_TYPES.goroutines;
+}
 
 /** The sums of one kind of place may take this much memory, which is enough for about 200,000. */
 const MAX_PLACE_BYTES = 64 << 20;
@@ -151,9 +161,13 @@ export class PlaceSums {
     open("endpoints", all);
   }
 
-  add(rows: MeasuredRows): void {
+  add(measured: MeasuredRows): void {
+    const isCovered = typedRows(measured).types.map(hasPlaceSums);
+    const selected = measured.selected.filter((row) => isCovered[measured.rows.series[row]!]);
     for (const [kind, summer] of this.#summers) {
-      summer.add(rows, this.#maxBytes);
+      // The other types have series without sums, so that a query notices if it selects one.
+      summer.addSeries(measured.index, this.#maxBytes);
+      summer.add({ ...measured, selected }, this.#maxBytes);
       if (summer.sizeBytes > this.#maxBytes) this.#summers.delete(kind);
     }
   }

@@ -2,14 +2,17 @@ import {
   type DatasetMeta,
   DURATION_BUCKET_MS,
   hashesIntersect,
+  hasPlaceSums,
   hasSection,
   mayInferDurations,
+  PLACE_LABELS,
+  PROFILE_TYPE_LABEL,
   SUMMED_INTERVALS_MS,
   type SummedKind,
   type SummedRows,
 } from "@hearth/block";
 import type { CompiledDeletion, DeletedRanges } from "@hearth/block/deletions";
-import { withQueriedProfileNames, selectSeries } from "@hearth/labels";
+import { labelValues, withQueriedProfileNames, selectSeries } from "@hearth/labels";
 import { LabelSetTable } from "@hearth/labels/sets";
 import { meanDurationMs, type RowColumns, stampsEnd } from "@hearth/profile";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
@@ -100,6 +103,8 @@ export class SumSelector {
     if (droppedLabels.some(this.#needsLabel)) return undefined;
     const index = withQueriedProfileNames(stored, matchers);
     const series = selectSeries(index, matchers);
+    if (kind in PLACE_LABELS && !labelValues(index, PROFILE_TYPE_LABEL, series).every(hasPlaceSums))
+      return undefined;
     const selected = rowsServedBy(rows, selectRows(rows, series, index.count, range), source, this.#request);
     const visible = await visibleSums({ ...sums, selected }, touching, source, signal);
     if (!visible) return undefined;

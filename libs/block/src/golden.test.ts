@@ -10,6 +10,7 @@ import {
   dailyRows,
   goldenRows,
   oneHourRows,
+  placedRows,
   repeatedRows,
   sharedRows,
 } from "../test/support/golden-rows.ts";
@@ -114,8 +115,22 @@ describe("a stored block", () => {
     },
   );
 
+  it.each([
+    { kind: "instances", dropped: [], rowCount: 8, profiles: 4 },
+    { kind: "endpoints", dropped: ["pod"], rowCount: 4, profiles: 8 },
+  ] as const)("has the idle parts of its rows and of its $kind", async ({ kind, profiles, ...want }) => {
+    const block = stored("places-v5.bin");
+    const { rows, droppedLabels } = await readSums(block, kind);
+    expect({ dropped: droppedLabels, rowCount: rows.count }).toEqual(want);
+    expect(new Set(rows.idle)).toEqual(new Set([profiles * 7]));
+    const single = await readDataset(block.bytes, block.meta.datasets[0]!);
+    expect([...single.rows.idle!]).toEqual(placedRows.map(({ idle }) => idle));
+  });
+
   it("is in the list of this test", () => {
-    expect([...golden.map(({ file }) => file), "rollup-v5.bin"].sort()).toEqual(readdirSync(folder).sort());
+    expect([...golden.map(({ file }) => file), "places-v5.bin", "rollup-v5.bin"].sort()).toEqual(
+      readdirSync(folder).sort(),
+    );
   });
 });
 

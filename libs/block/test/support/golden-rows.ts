@@ -178,3 +178,10 @@ function pastDayRow(pod: string, seconds: number, id: number, samples: RowSketch
     samples,
   };
 }
+
+/** These rows have an endpoint and an idle part. */
+export const placedRows: readonly RowSketch[] = evenRows.map((row) => ({
+  ...row,
+  labels: { ...row.labels, route: "/pay" },
+  idle: 7,
+}));

@@ -1,9 +1,4 @@
-import {
-  decodeUsage,
-  oneStep,
-  type SampleSelection,
-  selectsSpans,
-} from "@hearth/analysis/queries";
+import { decodeUsage, oneStep, type SampleSelection, selectsSpans } from "@hearth/analysis/queries";
 import { isGauge, mergeUsage } from "@hearth/analysis/usage";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { ComparedSelection } from "@hearth/findings";

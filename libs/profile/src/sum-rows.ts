@@ -198,7 +198,7 @@ export function sumRowColumns(
   for (let row = 0; row < rows.count; row++) {
     const to = groups.target[row]!;
     total.add(to, rows.total.low[row]!, rows.total.high?.[row]);
-    if (idle) idle[to]! += rows.idle![row]!;
+    if (idle) idle[to]! += rows.idle[row]!;
     durationNanos[to] = Math.min(durationNanos[to]! + rows.durationNanos[row]!, MAX_NANOS);
     period[to] = Math.max(period[to]!, rows.period[row]!);
   }

@@ -28,7 +28,7 @@ export interface TopOptions {
   readonly list: "calls" | "libraries" | "self" | "total";
   readonly search?: string | undefined;
   readonly limit: number;
-  /** Whether idle frames, where threads wait for work, are listed. A search lists those that were read. */
+  /** Whether idle frames, where threads wait for work, are listed. */
   readonly idle?: boolean | undefined;
   /** Whether to look up the source line of each call. On a server, that takes a query for each. */
   readonly showsLines?: boolean;

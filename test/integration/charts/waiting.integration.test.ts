@@ -9,7 +9,7 @@ import { ORIGIN_MS, outliers, pointsOf, requestOf, STAGES, sum, worldOf } from "
 const WALL = "wall:wall:nanoseconds:wall:nanoseconds";
 const RANGE = { startMs: ORIGIN_MS, endMs: ORIGIN_MS + 60 * MINUTE_MS };
 
-/** Returns an hour of wall time, given the numbers of idle and of waiting threads in each minute. */
+/** Returns an hour of wall time, given the idle and the waiting threads of each minute. */
 function rowsOf(threadsAt: (minute: number) => { idle: number; waiting: number }): RowSketch[] {
   return every(15, 0, 3600).map((second) => {
     const { idle, waiting } = threadsAt(second / 60);
@@ -71,7 +71,7 @@ describe("idle threads", () => {
     }));
     const { analysis } = await worldOf(rows, "segments");
     const { b, difference } = await analysis.explainPeak(requestOf(WALL, RANGE));
-    expect([b!.startMs, b!.endMs].map((ms) => (Number(ms) - ORIGIN_MS) / MINUTE_MS)).toEqual([30, 36]);
+    expect([b!.startMs, b!.endMs].map((ms) => (ms - ORIGIN_MS) / MINUTE_MS)).toEqual([30, 36]);
     expect(difference).toMatchObject({ a: 0.25e9, b: 2e9, hotspot: { functionName: "main.askStock" } });
   });
 });

@@ -65,7 +65,8 @@ describe("totals without idle threads", () => {
     { name: "a downsampled block", level: 5, periods: [], grid: GRID, want: "blocks" },
     { name: "a rollup's minutes", level: 2, periods: ROLLUP, grid: GRID, want: "rollups" },
     { name: "a rollup's hours", level: 2, periods: ROLLUP, grid: HOURLY, want: "rollups", talliedType: WALL },
-  ])("come from $name", async ({ level, periods, want, name: _, ...query }) => {
+  ])("come from $name", async ({ level, periods, want, grid, talliedType = "" }) => {
+    const query = { grid, talliedType };
     const stored = await storeBlocks([{ level, rows }], periods);
     expect(await read(stored, query)).toMatchObject({
       totals: { process_cpu: 8800, wall: 800 },

@@ -128,7 +128,7 @@ const MAX_LABEL_VALUES = 10_000;
 
 /** The job memory to budget per retained sample and stack trace: about twice their real size. */
 const JOB_BYTES = { perRetainedSample: 256, perStack: 160 };
-/** The share of the job's memory that the summed rows may take. So may places, and inferring durations. */
+/** Summed rows, sums by place and inferring durations may each take this share of the memory. */
 const ROWS_SHARE = 1 / 4;
 /** The memory needed to infer the duration of a row. */
 const INFERENCE_BYTES_PER_ROW = 64;

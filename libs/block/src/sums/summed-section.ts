@@ -109,7 +109,7 @@ export function hashesIntersect(a: Float64Array, b: Float64Array): boolean {
   return false;
 }
 
-/** Returns the sums by minute of a dataset in a block of `kind`, unless they would save too little. */
+/** Returns the sums by minute of a dataset in a block of `kind`, unless they save too little. */
 export function encodeMinutes({ series, rows }: ProfileRows, kind: BlockKind): EncodedSection[] {
   const index = buildSeriesIndex(series);
   const dataset = {

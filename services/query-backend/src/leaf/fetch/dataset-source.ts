@@ -24,6 +24,7 @@ import {
   type Section,
   type SectionKind,
   type StoredRows,
+  SUMMED_INTERVALS_MS,
   type SummedKind,
   type SummedRows,
 } from "@hearth/block";
@@ -50,10 +51,7 @@ const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
   "series",
   "profiles",
   "subsamples",
-  "minutes",
-  "instances",
-  "endpoints",
-  "hours",
+  ...(Object.keys(SUMMED_INTERVALS_MS) as SummedKind[]),
   "rows",
 ]);
 

@@ -26,8 +26,8 @@ export class PlaceQuota {
   #leftCount: number;
 
   constructor({ groupBy, stepCount }: Pick<UsageQuery, "groupBy" | "stepCount">) {
-    const ofPlaces = Object.values(PLACE_LABELS).flat();
-    this.baseLabels = groupBy.filter((name, i) => i === 0 || !ofPlaces.includes(name));
+    const ofPlaces = new Set(Object.values(PLACE_LABELS).flat());
+    this.baseLabels = groupBy.filter((name, i) => i === 0 || !ofPlaces.has(name));
     this.#mainLabels = mainLabels(groupBy);
     this.#leftCount = Math.floor(MAX_REPORTED_STEPS / 2 / stepCount);
   }

@@ -112,9 +112,10 @@ export function planChanges(
     matchers: serviceName ? [...matchers, serviceMatcher(serviceName)] : matchers,
     grid: placesGrid,
     groupBy: [SERVICE_NAME_LABEL, ...WORKLOAD_LABELS, ...labels, ...typeLabels],
+    withoutIdle: true,
   });
   return new ChangesQuery(call, {
-    placeQueries: [byPlace(INSTANCE_LABELS), byPlace(ENDPOINT_LABELS)],
+    placeQueries: [byPlace(INSTANCE_LABELS), { ...byPlace(ENDPOINT_LABELS), onlyEndpoints: true }],
     displayedQuery: call.withProration({
       range: request.skipLevels ? undefined : period,
       matchers,

@@ -7,7 +7,7 @@ import { NOW_UNIX_MS, startServer, type TestServer } from "./harness/servers.ts"
 import type { UiDriver } from "./harness/ui-driver.ts";
 
 export const LAPTOP = { width: 1366, height: 800 };
-const LINKS = { cores: "CPU", bytes: "memory", seconds: "wall time" };
+const LINKS = { cores: "CPU", bytes: "memory", seconds: "waiting" };
 const RANGE_MS = 15 * 60_000;
 
 export async function startIncidentServer(): Promise<TestServer> {

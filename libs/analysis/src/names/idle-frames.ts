@@ -6,12 +6,10 @@ import type { CallNodes } from "../weighted-call-tree.ts";
 
 /** These frames and everything that they call are idle. */
 const IDLE = endsWithAny(String.raw`\(idle\) Non.JS.threads.activity ThreadPoolExecutor\.getTask
-  ForkJoinPool\.awaitWork idleJobPoll reservedWait ReservedThread\.waitForTask
-  ManagedSelector\.select Nio(?:EventLoop|IoHandler)\.select
-  Epoll(?:EventLoop|IoHandler)\.epollWait\w* SingleThreadEventExecutor\.takeTask TaskRunner\.awaitTaskToRun
-  ServerSocket(?:ChannelImpl)?\.accept StandardServer\.await
+  ForkJoinPool\.awaitWork idleJobPoll reservedWait ManagedSelector\.select NioEventLoop\.select
+  EpollEventLoop\.epollWait\w* ServerSocket(?:ChannelImpl)?\.accept StandardServer\.await
   ReferenceQueue\.remove waitForReferencePendingList CompileQueue::get WatcherThread::sleep
-  os::signal_wait CallJavaMainInNewThread Threads::destroy_vm SyncWorker\.wait Arbiter\.(?:sleep|wait_for_signals)
+  os::signal_wait CallJavaMainInNewThread Threads::destroy_vm SyncWorker\.wait Arbiter\.sleep
   Profiler::timerLoop`);
 
 /** These loops also run the work, so only they themselves and their direct waits are idle. */

@@ -32,6 +32,10 @@ const WAIT = endsWithAny(String.raw`\w{0,40}(?:Queue|Deque)\.(?:take|poll|get) T
   Threading[!.](?:Thread\.Sleep|(?:Monitor|WaitHandle|ManualResetEventSlim|LowLevelLifoSemaphore)\.Wait\w*)
   (?:sleep|wait|pop|select).\[c.function\] _*pthread_cond_(?:timed)?wait epoll_p?wait __futex_abstimed_wait\w*`);
 
+/** Like those of `idle-frames.ts`, these frames are idle. Their CPU time is too little to hide. */
+const DEEP_WAIT = endsWithAny(String.raw`ReservedThread\.waitForTask TaskRunner\.awaitTaskToRun
+  NioIoHandler\.select EpollIoHandler\.epollWait\w* SingleThreadEventExecutor\.takeTask
+  Arbiter\.wait_for_signals`);
 /** These loops count as a thread's function wherever they are in its stack. */
 const DEEP_LOOP = endsWithAny(String.raw`(?:BaseEventLoop\.|base_events\.py:)_run_once
   puma/thread_pool\.rb:spawn_thread puma/server\.rb:handle_servers`);
@@ -58,7 +62,7 @@ const STATE = { start: 0, loop: 1, namedLoop: 2, work: 3, idle: 4, request: 5 };
 
 /** Returns all that {@link stateAfter} needs to know of a frame. */
 export function frameRoleOf({ name, identity, isSkipped }: IdentifiedFrame): number {
-  const kind = idleKindOf(identity);
+  const kind = DEEP_WAIT.test(identity) ? "idle" : idleKindOf(identity);
   // Go's `go f(x)` and `go func() { f(x) }()` both put a closure before the thread's function.
   const isStart = isSkipped || isNamedClosure(name) || START.test(identity) || THREAD_NAME.test(name);
   return (

@@ -7,13 +7,7 @@ import type { ServiceAnomalies } from "./anomalies/service-anomalies.ts";
 import type { TotalChanges } from "./anomalies/totals.ts";
 import type { ChangeEvent } from "./changes/change-report.ts";
 import { findVersions } from "./changes/releases.ts";
-import {
-  measureUsages,
-  type Periods,
-  periodStartMs,
-  pointsOf,
-  type ServiceUsage,
-} from "./changes/service-usage.ts";
+import { measureUsages, type Periods, periodStartMs, pointsOf, type ServiceUsage } from "./service-usage.ts";
 import { isAbout, matcher, matchersOf, type Workload, workloadsOf } from "./changes/workloads.ts";
 import type { CheckedKind } from "./checked-types.ts";
 import { CheckPlanner } from "./checks/check-planner.ts";

@@ -13,7 +13,7 @@ import {
   pointsOf,
   type ServiceUsage,
   serviceUsageOf,
-} from "./changes/service-usage.ts";
+} from "./service-usage.ts";
 import { CHECKED_KINDS, type CheckedKind, CPU_TIME, HEAP, kindOf } from "./checked-types.ts";
 import type { CheckRecord, DueCheck, ReleaseHistory, Regression, ServiceAndType } from "./checks/check.ts";
 import { mergeByCause } from "./checks/list-findings.ts";

@@ -45,6 +45,13 @@ const STEP: ChangeEvent = {
   after: { startMs: at(13), endMs: at(14), level: 146 },
 };
 const RELEASED: ChangeEvent = { ...STEP, release: RELEASE, finding: SLOWER };
+const ANOMALY: ChangeEvent = {
+  ...STEP,
+  isAnomaly: true,
+  before: { ...STEP.before, level: 0.2e9 },
+  after: { ...STEP.after, level: 1e9 },
+};
+const PLACE = { type: "instance", label: "pod", values: ["a"], peerLevel: 0.2e9, points: [] } as const;
 
 describe("events", () => {
   it.each<[string, ChangeEvent]>([
@@ -63,7 +70,27 @@ describe("events", () => {
       "CPU rose.|Since 12:00|",
       { ...STEP, finding: { ...SLOWER, verdict: "uniform", headline: "CPU rose.", detail: "" } },
     ],
-    ["3× CPU|From 13:00 to 14:00|", { ...STEP, type: "spike", totalChange: 2.02 }],
+    ["CPU rose from 0.2 cores to 1 core.|Since 12:00|", ANOMALY],
+    [
+      "CPU rose from 0.2 cores to 1 core on pod=a.|From 12:00 to 15:00, now over|",
+      { ...ANOMALY, place: PLACE, isOver: true, endMs: at(15) },
+    ],
+    [
+      "CPU rose from 0.2 cores to 1 core on pod=a, b, c and 1 more each.|Since 12:00|",
+      { ...ANOMALY, place: { ...PLACE, values: ["a", "b", "c", "d"] } },
+    ],
+    [
+      "CPU is 1 core on the new pod=a, and 0.2 cores on its peers.|Since 12:00|",
+      { ...ANOMALY, place: { ...PLACE, type: "new instance" } },
+    ],
+    [
+      "CPU rose from 0.2 cores to 1 core.|Since 12:00|Cannot tell.",
+      { ...ANOMALY, finding: { ...SLOWER, verdict: "unclear", headline: "Cannot tell.", detail: "" } },
+    ],
+    [
+      "2.0 needs about 8% more CPU.|Since 12:00|CPU rose from 0.2 cores to 1 core. Most of it is in `Sku`.",
+      { ...ANOMALY, release: RELEASE, finding: SLOWER },
+    ],
   ])("says %s", (want, event) => {
     const { headline, time, detail } = describeEvent(event, CPU, at(15));
     expect([headline, time, detail].join("|")).toBe(want);

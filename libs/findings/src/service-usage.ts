@@ -14,8 +14,8 @@ import {
 import { between, mean, present, sum } from "@hearth/analysis/statistics";
 import { commonTypeId } from "@hearth/labels/known-types";
 
-import { meanDuring } from "../anomalies/timeline.ts";
-import type { ServiceAndType } from "../checks/check.ts";
+import { meanDuring } from "./anomalies/timeline.ts";
+import type { ServiceAndType } from "./checks/check.ts";
 
 export interface Periods {
   /**

@@ -82,7 +82,13 @@ function examineWorkload(
   const history = { serviceName, profileTypeId, usage: service, levels, isGauge, checks, grid, endMs };
   const planner = new CheckPlanner({ ...history, ...versions, matchers, workload: workload.id }, records);
   const result =
-    checks === "never" ? NO_CHANGES : detectWorkloadChanges(planner, total.steps.map(firstHourOf), options);
+    checks === "never"
+      ? NO_CHANGES
+      : detectWorkloadChanges(
+          planner,
+          total.steps.map((step) => forCheck(step, grid.stepMs)),
+          options,
+        );
 
   // Lasting changes from the previous period are included, because they explain why the two periods
   // differ. An anomaly is included if it reaches into the current one.
@@ -107,10 +113,18 @@ function examineWorkload(
   };
 }
 
-/** A release that arrives hours after a step must not be taken for its cause. */
-function firstHourOf(step: ChangeEvent): ChangeEvent {
-  const { after } = step;
-  return { ...step, after: { ...after, endMs: Math.min(after.endMs, after.startMs + HOUR_MS) } };
+/**
+ * Leaves out the time steps on both sides of a change, either of which may have both levels. It also
+ * keeps only the first hour after it, so that a later release is not taken for its cause.
+ */
+function forCheck(step: ChangeEvent, stepMs: number): ChangeEvent {
+  const { before, after } = step;
+  const startMs = after.startMs + stepMs;
+  return {
+    ...step,
+    before: { ...before, endMs: before.endMs - stepMs },
+    after: { ...after, startMs, endMs: Math.max(startMs + stepMs, Math.min(after.endMs, startMs + HOUR_MS)) },
+  };
 }
 
 function isWorthListing(event: ChangeEvent, total: TotalChanges, { listsSteps }: ExaminedService): boolean {

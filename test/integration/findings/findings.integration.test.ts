@@ -257,9 +257,12 @@ describe("findings, through two query frontends", () => {
         ["mutex:delay:nanoseconds:contentions:count", undefined],
       ];
       const { services } = await changes("types");
+      const { shop = [], calm } = Object.groupBy(services, ({ serviceName }) => serviceName);
       expect(
-        services.map(({ profileTypeId, events }) => [profileTypeId, events[0]?.finding?.otherProfileTypeIds]),
+        shop.map(({ profileTypeId, events }) => [profileTypeId, events[0]?.finding?.otherProfileTypeIds]),
       ).toEqual(want);
+      // More load could explain three times the waiting, so it is listed without blame.
+      expect(calm).toMatchObject([{ events: [{ isAnomaly: true, coincidingRelease: expect.anything() }] }]);
       await call("types", "RefreshFindings");
       const stored = (await findings("types")).map((each) => [
         each.profileTypeId,

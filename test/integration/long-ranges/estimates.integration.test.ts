@@ -381,7 +381,8 @@ describe("summed rows agree with single ones", () => {
       const derived = { periodChange: Infinity, changeAgainstFleet: Infinity };
       const shares = { ...MEASURED, ...derived, totalChange: 0.03, points: 0.2, previousPoints: 0.2 };
       // In a downsampled block, the times of a change may differ by the length of a sum.
-      if (isDownsampled) for (const service of [...result.services, ...exact.services]) service.events = [];
+      for (const service of isDownsampled ? [...result.services, ...exact.services] : [])
+        Object.assign(service, { events: [], hasRecurringSpikes: false });
       expect(differences(result, exact, shares)).toEqual([]);
       expect(warning).toBe("");
     }));

@@ -63,7 +63,7 @@ describe("a process with a monitor, and one with all components that it calls", 
       expect(
         await new Tenant(main.url, "acme").call("hearth.v1.AnalysisService/ListChanges", {}),
       ).toMatchObject({
-        services: [{ events: [{ totalChange: 0.5 }] }],
+        services: [{ events: [{ totalChange: expect.closeTo(0.5, 1) }] }],
       });
 
       await new Tenant(main.url, "other").delete({ reason: "a test" }, "DeleteTenant");

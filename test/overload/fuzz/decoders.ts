@@ -168,6 +168,7 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
     },
     // The `hours` of a rollup have the same encoding.
     minutes: (bytes) => decodeSummedRows(bytes, { ...dataset, kind: "minutes" }),
+    instances: (bytes) => decodeSummedRows(bytes, { ...dataset, kind: "instances" }),
   });
 }
 

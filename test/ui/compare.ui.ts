@@ -81,7 +81,7 @@ browserTest("a period in which a release arrived leads to the comparison of rele
 });
 
 browserTest("the Compare button of a service with an event compares that event", async (ui) => {
-  const page = await ui.open("service?service=notifications");
+  const page = await ui.open("service?service=search");
   const links = page.getByRole("main").getByRole("link", { name: /^Compare/u });
   expect(await links.count()).toBe(2);
   expect(await links.first().getAttribute("href")).toBe(await links.last().getAttribute("href"));

@@ -113,7 +113,7 @@ browserTest("a filter from a frame's menu also applies to lines and to Compare",
 browserTest(
   "a filtered heap shows its own size, and a filter that leaves nothing can be removed",
   async (ui) => {
-    const heap = "service?service=payments&type=memory:inuse_space:bytes:space:bytes";
+    const heap = "service?service=payments&type=memory:inuse_space:bytes:space:bytes&graph=profile";
     const page = await ui.open(heap);
     const row = page.locator("button.function-row").first();
     const size = await row.locator(".amount").getAttribute("title");

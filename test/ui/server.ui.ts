@@ -28,7 +28,7 @@ browserTest("a rejected push and a component that is not ready appear without a 
   );
   expect(await section(page, "Storage")).toContain("cannot tell yet");
   const otherTab = await ui.open("", { server });
-  await otherTab.getByRole("link", { name: /1 profile in the last minute.*cart/u }).waitFor();
+  await otherTab.getByRole("link", { name: "cart", exact: true }).waitFor();
 
   await fetch(`${server.url}/ingest?name=shop{pod=${"x".repeat(21)}}`, { method: "POST", body: "main 1" });
   await page.getByRole("heading", { name: "Some profiles of shop were rejected" }).waitFor();

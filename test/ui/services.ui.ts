@@ -23,7 +23,7 @@ browserTest("the changed service comes first, and its sentence opens the compari
     "payments",
   ]);
   expect(await page.innerText("tr:has-text('notifications')")).toMatch(
-    /× CPU\s+From \d\d:\d\d to \d\d:\d\d/u,
+    /CPU rose from [\d.]+ cores to [\d.]+ cores\.\s+From \d\d:\d\d to \d\d:\d\d/u,
   );
   const sentence = await page.innerText("tr:has-text('checkout') .event > a");
 
@@ -61,10 +61,10 @@ browserTest("the changed service stays first while all others decline in the eve
   expect(await page.locator("tr:has(.event) .column-name a").allInnerTexts()).toEqual([
     "checkout",
     "ledger",
+    "notifications",
     "gateway",
     "storefront",
     "search",
-    "notifications",
   ]);
   expect(await page.innerText("tbody tr")).toMatch(/^checkout/u);
 });

@@ -7,7 +7,15 @@ import { HOUR_MS } from "@hearth/runtime/time-units";
 
 import type { ChangeEvent } from "../changes/change-report.ts";
 import { ANOMALY, MIN_LEAK_MS } from "../thresholds.ts";
-import { findShifts, type FittedLine, isWarmingUp, noiseOf, overUsual, type Shift } from "./shifts.ts";
+import {
+  findShifts,
+  type FittedLine,
+  isLarge,
+  isWarmingUp,
+  noiseOf,
+  overUsual,
+  type Shift,
+} from "./shifts.ts";
 import {
   measure,
   pointsIn,
@@ -36,6 +44,8 @@ export interface Candidate {
   readonly event: ChangeEvent;
   /** When the level was back, or else the end of the place's profiles. */
   readonly untilMs: number;
+  /** The factor of the shift itself, without the drift around it. */
+  readonly factor: number;
   /** Whether it is a rise that is large enough to be shown at once. */
   readonly isClear: boolean;
   /** Whether the level was steady for a while both before and after it. */
@@ -74,11 +84,15 @@ export function findCandidates(series: Series): Candidate[] {
 }
 
 /** Saves the search for change points in the many places whose level hardly moves. */
-export function mayRise({ plainLevels: levels, minRise }: Series): boolean {
+export function mayRise({ plainLevels: levels, minRise, grid }: Series): boolean {
+  // A level must hold for two steps, unless one is long enough.
+  const lag = Number(grid.stepMs < ANOMALY.minRiseMs);
   let least = Infinity;
-  for (const level of levels) {
-    if (level >= Math.max(ANOMALY.minFactor * least, least + minRise)) return true;
-    if (level < least) least = level;
+  for (let step = 0; step < levels.length; step++) {
+    const level = levels[step]!;
+    const other = Number.isNaN(levels[step - lag] ?? NaN) ? level : levels[step - lag]!;
+    if (Math.min(level, other) >= Math.max(ANOMALY.minFactor * least, least + minRise)) return true;
+    if ((level + other) / 2 < least) least = (level + other) / 2;
   }
   return false;
 }
@@ -96,14 +110,13 @@ function fromTheStart(line: FittedLine, shift: Shift, { isGauge, peersNoise }: S
 
 function candidateOf(line: FittedLine, shift: Shift, series: Series): Candidate {
   const { baseline, start, settled, end, size, undoes } = shift;
-  const isLarge = size >= Math.log(ANOMALY.minFactor);
-  const span = isLarge ? spanAtTop(line, shift) : spanAfter(line, shift);
+  const span = isLarge(shift) ? spanAtTop(line, shift) : spanAfter(line, shift);
   const before = measure(line, baseline);
   const after = {
     ...measure(line, pointsWithin(span)),
     startMs: timeOf(line, Math.min(settled, span.start)),
   };
-  const isClear = isLarge && isClearRise(line, shift, { before, after }, series);
+  const isClear = isLarge(shift) && isClearRise(line, shift, { before, after }, series);
 
   // A service with a short history needs less time, so that its changes can be reported early.
   const lasting = Math.min(
@@ -111,7 +124,7 @@ function candidateOf(line: FittedLine, shift: Shift, series: Series): Candidate 
     Math.max(3 * line.pointsPerProfile, Math.floor(line.values.length / 4)),
   );
   const isLasting =
-    Math.min(start - baseline[0]!, end - settled) >= lasting &&
+    Math.min(baseline.length, end - settled) >= lasting &&
     (isClear || overUsual(line, shift, { start: baseline[0]!, end }) >= ANOMALY.minSignificance);
 
   const isRaised = (level: number): boolean =>
@@ -124,7 +137,7 @@ function candidateOf(line: FittedLine, shift: Shift, series: Series): Candidate 
     : !isLasting && untilMs - timeMs < ANOMALY.lastingMs;
   const isGrowth = series.isGauge && settled - start >= ANOMALY.minBaselineSteps;
   const event: ChangeEvent = {
-    type: isLarge && isGrowth ? "leak" : isLarge && isBrief ? "spike" : "step",
+    type: isLarge(shift) && isGrowth ? "leak" : isLarge(shift) && isBrief ? "spike" : "step",
     timeMs,
     totalChange: factorChange(before.level, after.level),
     before,
@@ -133,7 +146,7 @@ function candidateOf(line: FittedLine, shift: Shift, series: Series): Candidate 
     ...(isClear && !undoes && { isAnomaly: true }),
     ...(isOver && { endMs: untilMs }),
   };
-  return { event, untilMs, isClear, isLasting };
+  return { event, untilMs, factor: Math.exp(size), isClear, isLasting };
 }
 
 function isClearRise(
@@ -185,10 +198,7 @@ function spanAtTop(line: FittedLine, { start, settled, end }: Shift): Span {
   const { fitted, shifts } = line;
   const isOver = end < fitted.length;
   // A further large rise is an anomaly of its own.
-  const next = shifts.find(
-    (each) =>
-      each.start > settled && each.size >= Math.log(ANOMALY.minFactor) && (isOver || each.end === end),
-  );
+  const next = shifts.find((each) => each.start > settled && isLarge(each) && (isOver || each.end === end));
   const own = { start, end: Math.min(end, next?.start ?? end) };
   const top = isOver ? largest(pointsWithin(own), (point) => fitted[point]!)! : own.end - 1;
   const isSame = (point: number): boolean =>

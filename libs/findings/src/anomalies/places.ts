@@ -124,7 +124,7 @@ function anomalyOf(rise: Candidate, own: Instance, peers: readonly Instance[]): 
   // The past that a new instance was given is only a guess. Its peers show what is usual.
   const recent = { startMs: Math.max(own.startMs, after.endMs - HOUR_MS), endMs: after.endMs };
   const usualLevel = isNew
-    ? median(peers.map(({ plainLevels }) => median(levelsDuring(plainLevels, grid, recent))))
+    ? lowerMedian(peers.map(({ plainLevels }) => median(levelsDuring(plainLevels, grid, recent))))
     : before.level;
   const peerLevel = peerLevelIn(after, peers);
   const ofPeers = { before: isNew ? usualLevel : peerLevelIn(before, peers), after: peerLevel };
@@ -142,16 +142,19 @@ function anomalyOf(rise: Candidate, own: Instance, peers: readonly Instance[]): 
   };
 }
 
-/**
- * Returns the level of the peers that ran for most of a period, or NaN. Two of three instances can
- * rise together, so we take the lower median.
- */
+/** Returns the level of the peers that ran for most of a period, or NaN. */
 function peerLevelIn(period: MeasuredPeriod, peers: readonly Instance[]): number {
-  const sorted = peers
-    .map(({ plainLevels, grid }) => levelsDuring(plainLevels, grid, period))
-    .filter((levels) => 2 * present(levels).length >= levels.length)
-    .map(mean)
-    .sort((a, b) => a - b);
+  return lowerMedian(
+    peers
+      .map(({ plainLevels, grid }) => levelsDuring(plainLevels, grid, period))
+      .filter((levels) => 2 * present(levels).length >= levels.length)
+      .map(mean),
+  );
+}
+
+/** One of two peers may be a leader, or have the anomaly too, so we take the lower one. */
+function lowerMedian(levels: readonly number[]): number {
+  const sorted = present(levels).sort((a, b) => a - b);
   return sorted[(sorted.length - 1) >> 1] ?? NaN;
 }
 

@@ -41,7 +41,7 @@ export function findBesideRoutines(
   const plainLevels = [...series.plainLevels];
   for (const { start, end, height } of risesOf(
     series.levels,
-    ANOMALY.minLikeness * gain,
+    () => ANOMALY.minLikeness * gain,
     Math.ceil(2 * length + 2),
   )) {
     const isAlike = ANOMALY.minLikeness * Math.max(height / gain, (end - start - 1) / length) <= 1;
@@ -61,44 +61,59 @@ function isAllOf(
   return isClear && event.timeMs >= startMs + (start - 1) * stepMs && untilMs <= startMs + (end + 1) * stepMs;
 }
 
-function isRoutine(
-  { event, untilMs }: Candidate,
-  { grid, levels: own, minRise }: Series,
-  peers: readonly Levels[],
-): boolean {
+function isRoutine({ event, untilMs }: Candidate, series: Series, peers: readonly Levels[]): boolean {
+  const { grid, levels: own, minRise } = series;
   const height = ANOMALY.minLikeness * gainOf(event);
   if (height <= 0) return false;
   const stepAt = (timeMs: number): number => (timeMs - grid.startMs) / grid.stepMs;
   const [start, end] = [stepAt(event.timeMs), stepAt(untilMs)];
   const reach = Math.ceil(Math.max(ANOMALY.briefMs / grid.stepMs, 2 * (end - start)));
   const length = between(own, start, end).filter((level) => level >= event.before.level + height).length;
-  const isAsLong = (other: Span): boolean =>
-    other.end - other.start >= Math.max(ANOMALY.minLikeness * length - 1, ANOMALY.minRiseMs / grid.stepMs);
-  const isCutShort = (other: Span): boolean => !(own[other.start - 1]! >= 0 && own[other.end]! >= 0);
+  const isOther = (rise: Span): boolean => rise.end < start || rise.start > end;
+
+  // A job may cost the same under any load, or follow it. A larger instance also varies by more.
+  const scaled = (floor: number): number =>
+    (height * (floor + minRise)) / (event.before.level + minRise) || height;
   // A leak that keeps killing one instance also comes and goes, but not in its peers.
-  const inOwn = event.type === "leak" && peers.length > 0 ? [] : risesOf(own, height, reach);
-  const inPeers = peers.flatMap((levels) => {
-    // A larger instance varies by more.
-    const scale = Math.max(1, (median(levels) + minRise) / (event.before.level + minRise));
-    return risesOf(levels, scale * height, reach).filter(isAsLong);
-  });
-  const others = distinctTimes([
-    ...inOwn.filter((other) => isAsLong(other) || isCutShort(other)),
-    ...inPeers,
-  ]).filter((other) => other.end < start || other.start > end);
-  const isDaily = (other: Span): boolean =>
-    Math.abs(Math.abs(other.start - start) * grid.stepMs - DAY_MS) <= ANOMALY.briefMs;
-  // Rises that keep to a schedule don't explain one at another time.
-  const irregular = others.filter((other) => !isOnSchedule({ start: other.start, end: other.start }, others));
+  const isOwnLeak = event.type === "leak" && peers.length > 0;
+  const inOwn = isOwnLeak
+    ? []
+    : risesOf(own, (floor) => Math.min(height, scaled(floor)), reach).filter(isOther);
+  const inPeers = peers.flatMap((levels) => risesOf(levels, scaled, reach));
+  const minLength = Math.max(ANOMALY.minLikeness * length - 1, ANOMALY.minRiseMs / grid.stepMs);
+  const isCutShort = (rise: Span): boolean => !(own[rise.start - 1]! >= 0 && own[rise.end]! >= 0);
+  const alike = distinctTimes([
+    ...inOwn.filter((rise) => lengthOf(rise) >= minLength || isCutShort(rise)),
+    ...inPeers.filter((rise) => lengthOf(rise) >= minLength),
+  ]).filter(isOther);
+
   // A run may be only a part of the rise, for example if it follows a warm-up.
-  const runLength = median(others.map((other) => other.end - other.start));
+  const runLength = median(alike.map(lengthOf)) || 0;
   const due = { start: start - runLength / 2, end: Math.max(start, end - runLength) };
-  return isOnSchedule(due, others) || irregular.length + 1 >= ANOMALY.routineCount || others.some(isDaily);
+  // A lower and shorter rise is telling too, if it comes at the right time.
+  const lower = isOwnLeak ? [] : risesOf(own, () => ANOMALY.minLikeness * height, reach).filter(isOther);
+  const smaller = distinctTimes([
+    ...alike,
+    ...inOwn.filter((rise) => 3 * lengthOf(rise) >= length),
+    ...lower.filter((rise) => lengthOf(rise) >= minLength),
+  ]);
+  // Rises that keep to a schedule don't explain one at another time.
+  const irregular = alike.filter(({ start: step }) => !isOnSchedule({ start: step, end: step }, alike));
+  return (
+    isOnSchedule(due, alike) ||
+    isOnSchedule(due, smaller) ||
+    irregular.length + 1 >= ANOMALY.routineCount ||
+    alike.some((rise) => Math.abs(Math.abs(rise.start - start) * grid.stepMs - DAY_MS) <= ANOMALY.briefMs)
+  );
+}
+
+function lengthOf({ start, end }: Span): number {
+  return end - start;
 }
 
 /**
  * Tells whether a rise that starts within `span` continues the spacing of two others. A run may have
- * been too low to count, so one or two can be missing in between.
+ * been too low to count, so up to two can be missing in between.
  */
 function isOnSchedule(span: Span, others: readonly Span[]): boolean {
   const starts = others.map(({ start }) => start).filter((start) => start < span.start || start > span.end);
@@ -112,7 +127,7 @@ function isOnSchedule(span: Span, others: readonly Span[]): boolean {
       (i < gaps.length && lacksMiddle(i) && isDue(first + gaps[i]! / 2)) ||
       starts
         .slice(i + 1, i + 3)
-        .some((second) => [-2, -1, 2, 3].some((k) => isDue(first + k * (second - first)))),
+        .some((second) => [-3, -2, -1, 2, 3, 4].some((k) => isDue(first + k * (second - first)))),
   );
 }
 
@@ -128,13 +143,13 @@ function distinctTimes(spans: readonly Span[]): Span[] {
   return joined;
 }
 
-/** Finds the runs of steps that are `minHeight` above the lower levels within `reach` of them. */
-function risesOf(levels: Levels, minHeight: number, reach: number): Rise[] {
+/** Finds the runs of steps that are high enough above their floor: the lower levels within `reach`. */
+function risesOf(levels: Levels, minHeightAt: (floor: number) => number, reach: number): Rise[] {
   const rises: Rise[] = [];
   let [start, floor] = [0, NaN];
   for (let step = 0; step <= levels.length; step++) {
     if (step % Math.ceil(reach / 4) === 0) floor = lowerQuartile(between(levels, step - reach, step + reach));
-    if (levels[step]! >= floor + minHeight) continue;
+    if (levels[step]! >= floor + minHeightAt(floor)) continue;
     if (step > start) rises.push({ start, end: step, height: median(levels.slice(start, step)) - floor });
     start = step + 1;
   }

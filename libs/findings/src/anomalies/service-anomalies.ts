@@ -159,7 +159,9 @@ export class ServiceAnomalies {
     });
     return plain.map((level, step) => {
       if (!Number.isNaN(level)) return level;
-      const usual = median(instances.map(({ warm }) => warm[step + offset] || NaN));
+      const others = present(instances.map(({ warm }) => warm[step + offset] || NaN)).sort((a, b) => a - b);
+      // A single one may be the leader.
+      const usual = others.length > 1 ? others[(others.length - 1) >> 1]! : NaN;
       const young = instances.filter(({ warm }) => Number.isNaN(warm[step + offset]));
       const excess = sum(young.map(({ sums }) => Math.max(0, sums[step + offset]! - usual)));
       const total = sum(instances.map(({ sums }) => sums[step + offset]!));

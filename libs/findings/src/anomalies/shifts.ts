@@ -135,35 +135,60 @@ function follow(line: Timeline, fitted: readonly number[], moves: readonly Move[
   const moved = withoutDrift(fitted, moves);
   const shifts: Shift[] = [];
   for (const move of moves) {
-    if (shifts.some((shift) => isBrief(line, shift) && move.settled < shift.end)) continue;
+    const { settled } = move;
+    if (shifts.some((shift) => isBrief(line, shift) && settled < shift.end)) continue;
     const ended = largest(
-      shifts.filter(({ end }) => end >= move.start && end <= move.settled),
+      shifts.filter(({ end }) => end >= move.start && end <= settled),
       ({ size }) => Math.abs(size),
     );
-    const baseline = baselineBefore(line, move, shifts);
     const sizeFrom = (points: readonly number[]): number =>
-      fitted[move.settled]! - median(points.map((point) => line.values[point]!));
+      fitted[settled]! - median(points.map((point) => line.values[point]!));
+    const baseline = baselineBefore(line, move, shifts);
     const size = sizeFrom(baseline);
-    if (!(Math.abs(size) >= Math.log(ANOMALY.minMoveFactor))) continue;
-    // Without the end of a spike or a dip, a move against its own size is only noise.
-    if (size * move.size < 0 && !ended) continue;
-    const start = ended && size * move.size < 0 ? ended.end : move.start;
-    const shift = { start, settled: move.settled, size, baseline };
+    // A fall can leave a rise behind, but only if it is the end of a spike.
+    const isReversed = size * move.size < 0;
+    if (!(Math.abs(size) >= Math.log(ANOMALY.minMoveFactor)) || (isReversed && !ended)) continue;
+    const shift = { start: isReversed ? ended!.end : move.start, settled, size, baseline };
+    const mayReturn =
+      ended && !isBrief(line, ended) && !isWarmingUp(line, ended) && ended.size / size < -1 / 2;
     // The level may have drifted in between, so a return has either the same size or the same level.
-    const rest = ended ? Math.min(Math.abs(ended.size + size), Math.abs(sizeFrom(ended.baseline))) : Infinity;
-    if (ended && !isWarmingUp(line, ended) && rest <= ANOMALY.endShare * Math.abs(size)) {
+    const rest = mayReturn
+      ? Math.min(Math.abs(ended.size + size), Math.abs(sizeFrom(ended.baseline)))
+      : Infinity;
+    if (ended && rest <= ANOMALY.endShare * Math.abs(size)) {
       shifts.push({ ...shift, end: fitted.length, undoes: ended });
       continue;
     }
-    const isBack = (heights: readonly number[], point: number): boolean =>
-      1 + (heights[point]! - heights[move.settled]!) / size <= ANOMALY.endShare;
     // The time of day can take back a small shift, which has then not ended. A large one has.
-    const isLarge = size >= Math.log(ANOMALY.minFactor);
-    let end = move.settled + 1;
-    while (end < fitted.length && !isBack(isLarge ? fitted : moved, end)) end++;
-    shifts.push({ ...shift, end });
+    const end = endOf(line, shift, isLarge(shift) ? fitted : moved);
+    // Growth may pause or dip, and is still one shift.
+    const begun = shifts.findLastIndex(
+      (each) =>
+        isLarge(each) &&
+        !each.undoes &&
+        each.end === end &&
+        move.start - each.settled <= pointsIn(line, ANOMALY.briefMs),
+    );
+    if (begun < 0 || !isLarge(shift)) shifts.push({ ...shift, end });
+    else shifts[begun] = { ...shifts[begun]!, settled, size: sizeFrom(shifts[begun]!.baseline) };
   }
   return shifts;
+}
+
+export function isLarge({ size }: Move): boolean {
+  return size >= Math.log(ANOMALY.minFactor);
+}
+
+/** Returns the point from which the level stays back. A dip in a long shift doesn't end it. */
+function endOf(line: Timeline, { start, settled, size }: Move, heights: readonly number[]): number {
+  const isBack = (height: number): boolean => 1 + (height - heights[settled]!) / size <= ANOMALY.endShare;
+  const most = pointsIn(line, ANOMALY.warmUpMs / 2);
+  let end = settled + 1;
+  for (; end < heights.length; end++) {
+    if (!isBack(heights[end]!)) continue;
+    if (heights.slice(end, end + Math.min(most, (end - start) >> 2)).every(isBack)) break;
+  }
+  return end;
 }
 
 /** A process is busiest while it starts, so a fall in its first minutes is only the end of that. */

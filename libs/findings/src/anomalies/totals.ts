@@ -33,7 +33,7 @@ export function findInTotal(total: Total): TotalChanges {
     findsSmallShifts || mayRise(total) ? findBesideRoutines({ ...total, findsSmallShifts }) : {};
   const eventOf = ({ event }: Candidate): ChangeEvent =>
     withRelease(event.isAnomaly && followsLoad(event, total) ? { ...event, isAnomaly: false } : event, total);
-  const hasMoved = (each: Candidate): boolean => isBeyondFleet(eventOf(each), total);
+  const hasMoved = (each: Candidate): boolean => isBeyondFleet(eventOf(each), each.factor, total);
   const isStep = (each: Candidate): boolean =>
     unusual.includes(each) && each.isLasting && each.event.type !== "spike" && hasMoved(each);
   const steps: ChangeEvent[] = [];
@@ -58,6 +58,7 @@ export function findInTotal(total: Total): TotalChanges {
 /** Tells whether a level has moved enough, both by itself and against the other services. */
 function isBeyondFleet(
   { before, after, coincidingRelease }: ChangeEvent,
+  factor: number,
   { trend, counts, grid }: Total,
 ): boolean {
   if (!trend) return false;
@@ -65,7 +66,9 @@ function isBeyondFleet(
   const relative = own / (meanDuring(trend, grid, after) / meanDuring(trend, grid, before));
   // Each instance has fixed costs, so twice as many need a little more for the same work.
   const scaling = meanDuring(counts, grid, after) / meanDuring(counts, grid, before);
-  if (Math.log(scaling) / Math.log(own) > 1 / ANOMALY.endShare) return false;
+  if (Math.log(scaling) / Math.log(factor) > 2) return false;
+  // The two levels are up to an hour apart, so they also include the time of day.
+  if (Math.abs(factor - 1) < ANOMALY.minLastingChange.withRelease) return false;
   const least = ANOMALY.minLastingChange[coincidingRelease ? "withRelease" : "without"];
   return Math.min(own, relative) >= 1 + least || Math.max(own, relative) <= 1 - least;
 }

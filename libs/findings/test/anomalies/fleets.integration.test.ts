@@ -17,7 +17,9 @@ it(
 it(
   "lists nothing in nearly all quiet fleets",
   () => {
-    const alarms = Array.from({ length: 30 }, (_, seed) => tryQuietFleet(seed)).filter(({ mistake }) => mistake);
+    const alarms = Array.from({ length: 30 }, (_, seed) => tryQuietFleet(seed)).filter(
+      ({ mistake }) => mistake,
+    );
     expect(alarms.slice(3)).toEqual([]);
   },
   TIMEOUT_MS,

@@ -313,13 +313,6 @@ describe.each(users)("the installed server on Node $nodeVersion", (user) => {
     expect(await user.run(user.program, ["top", output])).toContain("CPU");
   });
 
-  it("has run every kind of worker thread by now", () => {
-    const loaded = readFileSync(loadedModules, "utf8");
-    const threads = readdirSync(user.installed("dist")).filter((name) => name.startsWith("thread-"));
-    expect(threads.length).toBeGreaterThan(0);
-    expect(threads.filter((name) => !loaded.includes(`/${name}\n`))).toEqual([]);
-  });
-
   it("serves the client commands and MCP", async () => {
     await using session = await shopSession(server.url, emptyFolder(user.path("client")));
     const env = { ...user.env, ...session.env };
@@ -336,6 +329,13 @@ describe.each(users)("the installed server on Node $nodeVersion", (user) => {
       await using assistant = await connectAssistant(server.url, options);
       expect((await assistant.call("explain_service", { service: "orders" })).text).toContain("main.go:38");
     }
+  });
+
+  it("has run every kind of worker thread by now", () => {
+    const loaded = readFileSync(loadedModules, "utf8");
+    const threads = readdirSync(user.installed("dist")).filter((name) => name.startsWith("thread-"));
+    expect(threads.length).toBeGreaterThan(0);
+    expect(threads.filter((name) => !loaded.includes(`/${name}\n`))).toEqual([]);
   });
 
   it("is found by a subcommand", async () => {

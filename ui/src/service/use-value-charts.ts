@@ -31,7 +31,7 @@ export function useValueCharts(
   if (wasSeen && !isGraphLoading && !rangeTotals.isLoading && totals?.usage) {
     const { selection, labels, usage, ratesFromMs = 0 } = totals;
     const whole = labels.find(({ name }) => name === label.name) ?? label;
-    // Of hundreds of values, the server could otherwise chart others than those that are listed.
+    // If a label has hundreds of values, the server might otherwise chart ones that are not listed.
     const listed = anyOf(
       label.name,
       label.values.map(({ value }) => value),

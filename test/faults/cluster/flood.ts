@@ -19,9 +19,9 @@ export interface FloodOptions {
 }
 
 const SERVICES = 16;
-const bodies = Array.from({ length: SERVICES }, (_, seed) =>
-  gzipSync(goCpuProfile({ samples: 540, seed, timeNanos: systemClock.nowNanos() })),
-);
+/** A profile's timestamp decides its shard. Like an agent's, it must keep up with the clock. */
+const MAX_BODY_AGE_MS = 5000;
+const bodies = new Map<number, { readonly createdMs: number; readonly bytes: Uint8Array }>();
 let pushCount = 0;
 
 /**
@@ -56,13 +56,22 @@ export async function flood({
   return statuses;
 }
 
+function bodyOf(seed: number): Uint8Array {
+  const createdMs = systemClock.monotonicMs();
+  const known = bodies.get(seed);
+  if (known && createdMs - known.createdMs < MAX_BODY_AGE_MS) return known.bytes;
+  const bytes = gzipSync(goCpuProfile({ samples: 540, seed, timeNanos: systemClock.nowNanos() }));
+  bodies.set(seed, { createdMs, bytes });
+  return bytes;
+}
+
 function push(url: string, number: number, agent: Agent): Promise<number> {
   const labels = [
     { name: "__name__", value: "process_cpu" },
     { name: "service_name", value: `service-${number % SERVICES}` },
     { name: "pod", value: `pod-${number % 47}` },
   ];
-  const samples = [{ rawProfile: bodies[number % SERVICES]!, ID: String(number) }];
+  const samples = [{ rawProfile: bodyOf(number % SERVICES), ID: String(number) }];
   const headers = { "content-type": "application/proto", "x-scope-orgid": "flood" };
   return new Promise((resolve) => {
     request(`${url}/push.v1.PusherService/Push`, { method: "POST", headers, agent })

@@ -26,12 +26,12 @@ import type { Estimate } from "@hearth/analysis/estimate";
 
 import type { LevelUnit } from "../amounts.ts";
 import { blindSpotOf } from "../blind-spot.ts";
-import { alignTotals, type Difference, differenceOf, explainDifference } from "./difference.ts";
+import { alignTotals, type Difference, differenceOf, explainDifference, withoutNoise } from "./difference.ts";
 import { MIN_CHANGE } from "../thresholds.ts";
 import { isCodeChange } from "../verdicts.ts";
 import { attribute } from "../regressions/attribution.ts";
 import type { Build } from "../regressions/builds.ts";
-import { mapSides, type Sides, totalOf } from "../regressions/row-table.ts";
+import { mapSides, sampleValueOf, type Sides, totalOf } from "../regressions/row-table.ts";
 import {
   cannotTell,
   findingOf,
@@ -193,7 +193,7 @@ export function compareStatistics(
 ): ComparisonStatistics {
   const { tree, isGauge, sampledBucketsMs, builds } = sides;
   const aggregates = mapSides(sides, (side) => side.aggregates);
-  const { attribution, sums, totals, difference } = sumSides(sides, options, exact);
+  const { attribution, sums, totals, measured, difference } = sumSides(sides, options, exact);
   const { a, b } = mapSides(sums, (side, key) => sideOf(side, sides[key], isGauge));
   const hasBothSides = a.total > 0 && b.total > 0;
   const share = hasBothSides ? a.total / b.total : 1;
@@ -220,7 +220,8 @@ export function compareStatistics(
     ? withoutEvaluation(difference, options.profileTypeId)
     : (finding ?? cannotTell("one side is shorter than a profile"));
   const cause = isCodeChange(finalFinding) ? finalFinding.causes[0] : undefined;
-  const explanation = explainDifference(difference, options, cause);
+  // A verdict has its own tests, and the hotspot only adds the callers of its cause.
+  const explanation = explainDifference(cause ? measured : difference, options, cause);
   const overall = {
     difference,
     scales: { work: (share * profiledRatio) / loadRatio, rate: share * displayedRatio, share },
@@ -253,11 +254,13 @@ function sumSides(sides: ComparedProfiles, options: AnalysisOptions, exact?: Who
     ({ total }, key) => total && ((aggregates[key][0]?.samplingInterval ?? 0) * levels[key]) / total,
   );
   const samplingInterval = Math.max(samplingIntervals.a, samplingIntervals.b);
-  const difference: Difference = {
+  const measured: Difference = {
     ...differenceOf({ attribution, self, isGauge }, totals, levels, samplingInterval),
     ...(sides.isAgainstPeers && { isAgainstPeers: true }),
   };
-  return { attribution, sums, totals, difference };
+  const variances = mapSides(aggregates, (side) => sampleValueOf(side) / totalOf(side) || 0);
+  const difference = withoutNoise(measured, variances.a + variances.b);
+  return { attribution, sums, totals, measured, difference };
 }
 
 function withoutEvaluation({ a, b, hotspot }: Difference, profileTypeId: string): Omit<Finding, "summary"> {

@@ -40,6 +40,24 @@ const USUAL = { "serve;list": 0.5, "serve;price": 0.3, "serve;ship": 0.2 };
 describe("the fields of a comparison", () => {
   it.each<{ name: string; a?: Costs; b: Costs; profileTypeId?: string; path: string; change?: number }>([
     { name: "equal sides", b: USUAL, path: "" },
+    {
+      name: "shares that vary as they do between two runs",
+      b: { ...USUAL, "serve;list": 0.45, "serve;price": 0.35 },
+      path: "",
+    },
+    {
+      name: "a shift of a few samples",
+      a: { list: 0.04, price: 0.01, ship: 0.01, tax: 0.01, log: 0.01 },
+      b: { list: 0.01, price: 0.04, ship: 0.01, tax: 0.01, log: 0.01 },
+      path: "",
+    },
+    {
+      name: "a shift between two functions",
+      b: { ...USUAL, "serve;list": 0.35, "serve;price": 0.45 },
+      path: "main.main main.serve main.price",
+      change: 0.15,
+    },
+    { name: "a small new call", b: { ...USUAL, log: 0.04 }, path: "main.main main.log", change: 0.04 },
     { name: "more load", b: { "serve;list": 1, "serve;price": 0.6, "serve;ship": 0.4 }, path: "even" },
     {
       name: "a rise in many small functions",
@@ -92,7 +110,9 @@ describe("the fields of a comparison", () => {
       change: 0.2,
     },
   ])("have the call path of $name", ({ a = USUAL, b, path, change = 0, ...options }) => {
-    const callPath = compare(a, b, options).finding!.explanation!.callPath!;
+    const { finding, difference } = compare(a, b, options);
+    const { callPath = { frames: [], isEven: false }, line } = finding!.explanation!;
+    expect([line, difference.hotspot].map(Boolean)).toEqual([change !== 0, change !== 0]);
     expect(callPath.isEven ? "even" : callPath.frames.join(" ")).toBe(path);
     expect((callPath.change ?? 0) / 1e9).toBeCloseTo(change);
   });

@@ -12,6 +12,8 @@ import type { ChangeExplanation } from "../explanation.ts";
 import { isEven } from "../regressions/evenness.ts";
 import type { FindingCause } from "../regressions/finding.ts";
 import { mapSides, type Sides } from "../regressions/row-table.ts";
+import { angleChange } from "../regressions/shares.ts";
+import { MIN_STANDOUT_Z, MIN_UNIFORM_CHANGE, NOISE_FLOOR } from "../thresholds.ts";
 import { type ComparedTree, findHotspot, type Hotspot } from "./hotspot.ts";
 
 /** The JSON form of `hearth.v1.Difference`, which documents the fields. All values are levels. */
@@ -25,11 +27,6 @@ export interface Difference extends Sides<number> {
 const MAX_CALLS = 100;
 /** A smaller difference, as a fraction of the larger side, is an error of rounding. */
 const ROUNDING = 1e-9;
-/**
- * Noise can turn a smaller difference into any shape, so we say "spread evenly" only from this
- * share of the larger side on.
- */
-const MIN_EVEN_CHANGE = 0.05;
 
 /**
  * Divides the difference of two levels among the code. Either side may be empty.
@@ -61,6 +58,23 @@ export function differenceOf(
     callCount: calls.length,
     ...(hotspot && differs(hotspot) && { hotspot }),
   };
+}
+
+/**
+ * Removes the hotspot unless the total or the hotspot itself has clearly changed. Some function has
+ * always moved the most, even between two runs of the same work.
+ *
+ * @param variance - the relative variance of the difference that is due to having few samples.
+ */
+export function withoutNoise(difference: Difference, variance: number): Difference {
+  const { hotspot, ...rest } = difference;
+  const whole = Math.max(rest.a, rest.b);
+  const isClear =
+    hotspot &&
+    ((hasMoved(rest) && sizeOf(rest) / whole >= MIN_STANDOUT_Z * Math.sqrt(variance)) ||
+      Math.abs(angleChange(hotspot, { a: whole, b: whole })) >=
+        MIN_STANDOUT_Z * Math.sqrt(variance + NOISE_FLOOR ** 2));
+  return isClear ? difference : rest;
 }
 
 /** Gives both sides all rows, in the same order, and multiplies each side by its factor. */
@@ -98,7 +112,8 @@ export function explainDifference(
   };
   const blamed = cause ?? hotspot;
   if (!blamed) {
-    const isLarge = calls.length > 0 && sizeOf(difference) >= MIN_EVEN_CHANGE * Math.max(a, b);
+    // Noise can turn a small difference into any shape.
+    const isLarge = calls.length > 0 && hasMoved(difference);
     return { amount, callPath: { frames: [], isEven: isLarge && isEven(calls, difference) } };
   }
   const { functionName, callee, file, line } = blamed;
@@ -110,6 +125,10 @@ export function explainDifference(
     callPath: { frames, ...(isHotspot && { change: hotspot.b - hotspot.a }), isEven: false },
     line: { functionName, file, line },
   };
+}
+
+function hasMoved(levels: Sides<number>): boolean {
+  return sizeOf(levels) >= MIN_UNIFORM_CHANGE * levels.a;
 }
 
 function sizeOf({ a, b }: Sides<number>): number {

@@ -76,7 +76,7 @@ export function totalOf(aggregates: readonly Aggregate[]): number {
  * Estimates the value of one sample, or returns 0. Stored profiles don't say how many samples they
  * have, but many rare stacks have exactly one. So we take the smallest value, if it is frequent.
  */
-function sampleValueOf(aggregates: readonly Aggregate[]): number {
+export function sampleValueOf(aggregates: readonly Aggregate[]): number {
   if (aggregates[0]?.sampleValue) return aggregates[0].sampleValue;
   let smallest = Infinity;
   let count = 0;

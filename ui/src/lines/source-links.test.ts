@@ -44,6 +44,7 @@ it.each([
   ["/app/node_modules/x/a.js", "", ""],
   ["/go/pkg/mod/acme.io/shop/api/v2@v2.0.1/cart/a.go", "", "api/cart/a.go"],
   ["/go/pkg/mod/rare.io/db@v1.0.0/a.go", "", ""],
+  ["/go/pkg/mod/github.com/shop/client@v1.0.0/a.go", "", ""],
   ["/unknown/a.js", "", ""],
 ])("%s with the root %j is linked as %j", (localPath, rootPath, want) => {
   expect(guessPath({ localPath, rootPath, functionName: "shop.Cart.add" }, "acme/shop", ["/opt/shop/"])).toBe(

@@ -69,7 +69,9 @@ export function goModuleFile(
 export function foldersOfModule(module: string, repository: string): string[] | undefined {
   const segments = module.split("/");
   const index = segments.lastIndexOf(repository.split("/").at(-1)!);
-  return index < 0 ? undefined : segments.slice(index + 1);
+  // On these hosts, the second segment is the owner, whose other repositories may be dependencies.
+  const isOwner = index === 1 && /^(?:github\.com|gitlab\.com|bitbucket\.org)$/u.test(segments[0]!);
+  return index < 0 || isOwner ? undefined : segments.slice(index + 1);
 }
 
 /**

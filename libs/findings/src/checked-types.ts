@@ -35,11 +35,12 @@ function kind(noun: string, type: KnownType, minRise: number, checks: CheckedKin
 
 /** One busy core, or one waiting thread, has this many nanoseconds per second. */
 const THREAD = 1e9;
+const MIN_WAITING = 0.1 * THREAD;
 
 export const GOROUTINES = kind("the number of goroutines", KNOWN_TYPES.goroutines, 20, "growth");
 export const HEAP = kind("the live heap", KNOWN_TYPES.heap, 10e6, "always");
 export const CPU_TIME = kind("CPU time", KNOWN_TYPES.cpu, 0.02 * THREAD, "always");
-export const LOCKS = kind("lock waits", KNOWN_TYPES.mutex, 0.1 * THREAD, "releases");
+export const LOCKS = kind("lock waits", KNOWN_TYPES.mutex, MIN_WAITING, "releases");
 export const ALLOCATIONS = kind("allocations", KNOWN_TYPES.alloc, 1e6, "never");
 
 /** If one cause shows in several kinds, the kind that is listed first says more about it. */
@@ -48,9 +49,9 @@ export const CHECKED_KINDS: readonly CheckedKind[] = [
   HEAP,
   CPU_TIME,
   LOCKS,
-  kind("blocked time", KNOWN_TYPES.block, 0.1 * THREAD, "releases"),
-  kind("wall time", KNOWN_TYPES.wall, 0.1 * THREAD, "releases"),
-  kind("time off the CPU", KNOWN_TYPES.offCpu, 0.1 * THREAD, "never"),
+  kind("blocked time", KNOWN_TYPES.block, MIN_WAITING, "releases"),
+  kind("wall time", KNOWN_TYPES.wall, MIN_WAITING, "releases"),
+  kind("time off the CPU", KNOWN_TYPES.offCpu, MIN_WAITING, "never"),
   ALLOCATIONS,
 ];
 

@@ -34,6 +34,7 @@ import {
   describeCoincidence,
   describeEvent,
   describeOtherTypes,
+  MAX_EVENTS,
   periodsOf,
   sidesOfEvent,
   toneOfEvent,
@@ -47,8 +48,6 @@ import { formatTime } from "./text/times.ts";
 import { describeAcceptance, shortVersion, toneOf } from "./text/verdicts.ts";
 import { callTable, analyzeForLists, withPositions } from "./top.ts";
 
-/** The report on one service describes this many events: anomalies or lasting changes. */
-const MAX_EVENTS = 3;
 /** The number of call pairs (own function and callee) that are shown if nothing got slower. */
 const TOP_CALLS = 5;
 

@@ -25,7 +25,7 @@ import {
   type CheckedSide,
   type Workload,
 } from "./runs/workloads.ts";
-import { coverageProblem, describeUnprofiledIncrease } from "./sources/coverage.ts";
+import { coverageProblem, describeUnprofiledIncrease, MAX_UNEXPLAINED_RISE } from "./sources/coverage.ts";
 import { quote } from "./sources/errors.ts";
 import { FileSource } from "./sources/file-source.ts";
 import { ServerSource } from "./sources/server-source.ts";
@@ -49,16 +49,15 @@ export type CheckReport = Report<{ readonly verdict: CheckVerdict }>;
 
 /** The standard deviation of the time that identical runs take on a shared machine. */
 export const TIME_NOISE = 0.12;
-/** Two runs that share a core are disturbed equally. In tests, they differed by about 1%. */
-const PAIRED_NOISE = 0.02;
-/** Allocations hardly depend on the machine. */
-const COUNT_NOISE = 0.02;
+/**
+ * This is the noise if the machine hardly matters: for allocations, and for two runs that share a
+ * core. In tests, those differed by about 1%.
+ */
+const QUIET_NOISE = 0.02;
 /** A check is inconclusive if it could not even detect this increase (1 is +100%). */
 const MAX_UNDETECTABLE_CHANGE = 1;
 /** The load is estimated from unchanged code, which is unreliable below this share of the total. */
 const MIN_UNCHANGED_SHARE = 0.5;
-/** If production traffic costs this much more per instance, we cannot rule out slower code. */
-const MAX_UNEXPLAINED_RISE = 0.3;
 const MAX_CALLS = 10;
 
 const HEADLINES = { passed: "Passed.", regression: "Regression.", inconclusive: "Cannot tell." };
@@ -104,7 +103,7 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
   const typeId = commonType({ a, b });
   const found = await findWorkloads(sides);
   const { isPaired = false } = sides.a;
-  const noise = options.noise ?? (isPaired ? PAIRED_NOISE : isTimed(a) ? TIME_NOISE : COUNT_NOISE);
+  const noise = options.noise ?? (isTimed(a) && !isPaired ? TIME_NOISE : QUIET_NOISE);
   const evaluated = found.workloads
     .map((workload) =>
       evaluate(workload, typeId, { ...options, noise, isPaired, testCount: found.workloads.length }),

@@ -26,14 +26,11 @@ import {
 import type { Server } from "./server.ts";
 import { NoDataError, quote, suggest } from "./sources/errors.ts";
 import { nameTypes } from "./sources/type-names.ts";
-import { describeAnomaly, describeEvent, toneOfEvent } from "./text/events.ts";
+import { describeAnomaly, describeEvent, MAX_EVENTS, toneOfEvent } from "./text/events.ts";
 import { formatChange, plural } from "./text/numbers.ts";
 import { typeNoun, typeParam } from "./text/profile-types.ts";
 import { describeActivity, formatDuration } from "./text/times.ts";
 import { shortVersion, verdictLabel } from "./text/verdicts.ts";
-
-/** The list describes this many anomalies of a service. */
-const MAX_ANOMALIES = 3;
 
 export interface ServicesOptions extends FleetQuery {
   /** Lists only the services whose names contain this text, ignoring case. */
@@ -119,7 +116,7 @@ function summarize(event: TypedEvent, nowMs: number): Text {
 function anomalyNotes({ serviceName, events }: Fleet["services"][number], nowMs: number): Block[] {
   return events
     .filter(({ isAnomaly }) => isAnomaly)
-    .slice(0, MAX_ANOMALIES)
+    .slice(0, MAX_EVENTS)
     .map((event) => ({
       ...paragraph(`${describeEvent(event, typeOf(event), nowMs).time}.`, toneOfEvent(event)),
       headline: text`${value(serviceName)}: ${sentence(describeAnomaly(event, typeOf(event)))}`,

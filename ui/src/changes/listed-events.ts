@@ -1,6 +1,6 @@
 import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
 import { isRegression } from "@hearth/findings/verdicts";
-import { urgencyOf } from "@hearth/reports/text/events";
+import { MAX_EVENTS, urgencyOf } from "@hearth/reports/text/events";
 
 /** An anomaly, a regression or a smaller change of a service, in any of its profile types. */
 export interface ListedEvent {
@@ -10,9 +10,6 @@ export interface ListedEvent {
   /** The level of the event's own type and place over time. */
   readonly points: readonly number[];
 }
-
-/** A service's further events would push other services off the screen. */
-const MAX_EVENTS = 3;
 
 export function listedEventsOf(changes: ServiceChanges, typeId = changes.profileTypeId): ListedEvent[] {
   const { serviceName, events, points } = changes;

@@ -26,7 +26,6 @@ export interface ComparisonPlan extends Comparison {
 
 /** A stored check still serves a request that ends this much earlier, since clients round times. */
 export const END_TOLERANCE_MS = 5 * MINUTE_MS;
-const TIME_TOLERANCE_MS = 10 * MINUTE_MS;
 
 /** By the type of the check (see `Comparison` and `Scan`). Lower numbers run first. */
 const PRIORITIES = { release: 0, step: 1, recovery: 1, drift: 1, scan: 4 };
@@ -49,9 +48,9 @@ export class CheckPlanner {
     return [...this.#due.values()];
   }
 
-  /** The largest difference between two estimates of the time of one change. */
+  /** Changes that are closer than this count as one, since no side would fit between them. */
   get toleranceMs(): number {
-    return Math.max(TIME_TOLERANCE_MS, this.history.grid.stepMs);
+    return Math.max(MIN_SIDE_MS, this.history.grid.stepMs);
   }
 
   hasSameKey(a: RecordKey, b: RecordKey): boolean {

@@ -14,11 +14,8 @@ import { isRegression } from "../verdicts.ts";
 import type { CheckPlanner } from "./check-planner.ts";
 import type { FinishedComparison, Side } from "./check.ts";
 import { fullAtMs } from "../sides/times.ts";
-import { measuredMsOf, sideFrom } from "./plan-comparisons.ts";
+import { LOOKBACK_MS, measuredMsOf, sideFrom } from "./plan-comparisons.ts";
 import { type ServiceHistory, sideOf } from "./service-history.ts";
-
-/** A regression without a release is checked for recovery at each of this many last full hours. */
-const FOLLOWED_HOURS = 6;
 
 /**
  * Returns when a regression ended, or 0 if it is not known to have ended.
@@ -125,7 +122,8 @@ function lastHours(
 ): { timeMs: number; b: Side }[] {
   const lastMs = Math.floor(Math.min(history.endMs, untilMs) / HOUR_MS) * HOUR_MS;
   const lengthMs = Math.ceil(neededMs(regression) / HOUR_MS) * HOUR_MS;
-  return Array.from({ length: FOLLOWED_HOURS }, (_, i) => lastMs - i * HOUR_MS - lengthMs)
+  // A regression without a release is checked for recovery at each of the last full hours.
+  return Array.from({ length: LOOKBACK_MS / HOUR_MS }, (_, i) => lastMs - i * HOUR_MS - lengthMs)
     .filter((start) => start >= Math.max(regression.b.start, history.grid.startMs))
     .map((start) => ({
       timeMs: start + lengthMs,

@@ -23,10 +23,10 @@ export interface StepChange extends Omit<ChangePoint, "isRise"> {
 }
 
 /**
- * A rollout may take days, but we look back only this far from the start of its last stage (see
- * {@link rolloutStagesOf}).
+ * No check looks back further than this. A rollout may take days, so for a release it counts from
+ * the start of the last stage (see {@link rolloutStagesOf}).
  */
-const LOOKBACK_MS = 6 * HOUR_MS;
+export const LOOKBACK_MS = 6 * HOUR_MS;
 
 /**
  * Plans the comparison of a release with its predecessor. The sides (A for the predecessor, B for

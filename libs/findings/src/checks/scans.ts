@@ -16,11 +16,11 @@ import { MIN_GOROUTINE_GROWTH, MIN_SIDE_MS } from "../thresholds.ts";
 import { type CheckPlanner, END_TOLERANCE_MS } from "./check-planner.ts";
 import type { ChangePoint, Scan } from "./check.ts";
 import { fullLengthMs } from "../sides/times.ts";
+import { LOOKBACK_MS } from "./plan-comparisons.ts";
 import { levelsIn, sideOf } from "./service-history.ts";
 
 /** A scan needs the 5-minute bucket of a change point, and two more on each side of it. */
 const MIN_SCAN_MS = 25 * MINUTE_MS;
-const MAX_SCAN_MS = 6 * HOUR_MS;
 /** A scan starts this long before the end of the last one, to find changes near that end. */
 const OVERLAP_MS = 30 * MINUTE_MS;
 /** A heap changes slowly, so its scans overlap more, and are this many times as far apart. */
@@ -127,7 +127,7 @@ function planScan(
   const { history } = planner;
   const overlapMs = (history.isGauge ? GAUGE_FACTOR : 1) * OVERLAP_MS;
   const end = Math.min(run.endMs, history.endMs);
-  const start = Math.max(run.startMs, Math.min(history.endMs, history.usage.lastMs) - MAX_SCAN_MS);
+  const start = Math.max(run.startMs, Math.min(history.endMs, history.usage.lastMs) - LOOKBACK_MS);
   if (end - start < MIN_SCAN_MS) return;
   // Until the comparison of a release is complete, any leak of its heap is left to that comparison.
   const isReleased = history.rollouts.some((rollout) => rollout.run === run);

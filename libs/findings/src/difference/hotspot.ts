@@ -37,14 +37,14 @@ export interface ComparedTree {
   readonly isGauge: boolean;
 }
 
-/** A hotspot has at least this share of the difference. */
+/** A hotspot has at least this share of the difference, and for a rate beyond its usual share. */
 const MIN_SHARE = 0.25;
 /**
- * A hotspot must exceed its usual share by this much. For a gauge such as the heap, a little is
- * enough, and the largest gain wins. That is because an old leak is most of the heap on both sides,
- * and more load cannot explain a heap's growth.
+ * For a gauge such as the heap, it is enough to exceed the usual share by this much, and the largest
+ * gain wins. That is because an old leak is most of the heap on both sides, and more load cannot
+ * explain a heap's growth.
  */
-const MIN_EXCESS = { rate: 0.25, gauge: 0.01 };
+const MIN_GAUGE_EXCESS = 0.01;
 /** The hotspot needs `NEARLY_ALL` of the best score, and its outermost caller needs `ALL`. */
 const NEARLY_ALL = 0.8;
 const ALL = 0.97;
@@ -137,7 +137,7 @@ function scoresOf({ attribution, isGauge }: ComparedTree, sums: Sides<FunctionSu
   const isCharged = (name: number): boolean =>
     (gainsByCaller.get(functions.names[name]!) ?? 0) >= NEARLY_ALL * whole;
 
-  const unusual = large.filter((name) => excessOf(name) >= MIN_EXCESS[isGauge ? "gauge" : "rate"]);
+  const unusual = large.filter((name) => excessOf(name) >= (isGauge ? MIN_GAUGE_EXCESS : MIN_SHARE));
   // A function that has always been most of the program cannot exceed its share by much.
   if (unusual.length === 0) return new Map(large.filter(isCharged).map((name) => [name, 1]));
   const isMinor = (name: number): boolean => a.totalByName[name]! < NEARLY_ALL * a.total;

@@ -19,6 +19,8 @@ import {
 import type { LabelChange } from "../explanation.ts";
 import { oriented } from "../regressions/call-sums.ts";
 import { mapSides, type Sides } from "../regressions/row-table.ts";
+import { MIN_PICKED_Z } from "../regressions/shares.ts";
+import { ANOMALY, MAX_UNCHANGED_Z } from "../thresholds.ts";
 
 /** The profiles of one period. A label value may have several tallies (partial totals). */
 export interface TalliedSide {
@@ -34,20 +36,16 @@ interface Group extends Sides<number> {
   readonly values: readonly string[];
 }
 
-/** Values stand out if they have this share of the difference, beyond growing like the others. */
-const MIN_SHARE = 0.5;
 /**
- * Replaces `MIN_SHARE` for labels of samples, such as `endpoint`. It is lower, because the garbage
- * collection that an endpoint causes has no label.
+ * Values stand out if they have this share of the difference, beyond growing like the others. It is
+ * less than half, because the garbage collection that an endpoint causes has no label.
  */
-const MIN_SAMPLE_SHARE = 0.4;
+const MIN_SHARE = 0.4;
 /**
  * Processes that grew by more than this multiple of the whole difference have mostly taken over the
  * work of others, as in a rollout.
  */
 const MAX_SHARE = 2;
-/** Hundreds of values are tested, so chance is excluded only at this many standard deviations. */
-const MIN_Z = 3.5;
 /** A smaller difference, as a fraction of the level, is not worth a name. */
 const MIN_SIZE = 0.005;
 /**
@@ -57,12 +55,6 @@ const MIN_SIZE = 0.005;
 const SEVERAL = { count: 3, maxUsualShare: 0.55, discount: 0.8 };
 /** Shares are kept this far from 0 and 1, so that a new value has a finite score. */
 const LEAST_SHARE = 1e-3;
-/**
- * A new instance with up to this multiple of its peers' cost only shows that the fleet has grown.
- */
-const MAX_PEER_FACTOR = 1.5;
-/** An instance has taken its peers' work if it has this multiple of each one's cost. */
-const MIN_LEAD_FACTOR = 2;
 /**
  * All work runs in some thread and allocates some class, so these labels repeat what an endpoint or
  * a pod says better. Their shares also shift by themselves, as when the JIT compiler finishes.
@@ -79,7 +71,7 @@ export const FALLBACK_LABELS: readonly string[] = [THREAD_LABEL, CLASS_LABEL];
 export function findLabelChanges(given: Sides<TalliedSide>, noise: number): LabelChange[] {
   // A thread that waits in a request instead of in its pool leaves the total as it was. So unless
   // the total has clearly fallen, we look for a rise.
-  const sides = oriented(given, given.a.level - given.b.level > 2 * noise ? -1 : 1);
+  const sides = oriented(given, given.a.level - given.b.level > MAX_UNCHANGED_Z * noise ? -1 : 1);
   const levels = mapSides(sides, ({ level }) => level);
   const byName = mapSides(sides, ({ tallies }) => Map.groupBy(tallies, ({ name }) => name));
   const changes = [...byName.b.keys()].sort(byFamiliarity).flatMap((name) => {
@@ -94,21 +86,22 @@ export function findLabelChanges(given: Sides<TalliedSide>, noise: number): Labe
     const peer = costs[(values.length - 1) >> 1]!;
     // The only instance that has stopped explains a fall, however ordinary it was.
     const isOneGone = sides !== given && values.filter(({ a }) => a === 0).length === 1;
+    // A new instance that costs about as much as its peers only shows that the fleet has grown.
     const suspects = values.filter(
-      ({ a, b }) => isSampleLabel || isOneGone || a > 0 || b > MAX_PEER_FACTOR * peer,
+      ({ a, b }) => isSampleLabel || isOneGone || a > 0 || b > ANOMALY.minFactor * peer,
     );
     // Work that moves to one instance leaves the total as it was. In a rollout, the instances
     // differ.
     const isSameFleet = INSTANCE_LABELS.includes(name) && values.every(({ a }) => a > 0);
     const hasTakenOver = (group: Group): boolean =>
-      isSameFleet && group.values.length === 1 && group.b > MIN_LEAD_FACTOR * costs.at(-2)!;
+      isSameFleet && group.values.length === 1 && group.b > ANOMALY.minFactor * costs.at(-2)!;
     // In a rollout, every new instance has gained all of its cost. Some of them are a place only if
     // they cost clearly more than the other new ones.
     const isLikeOtherNew = ({ a, b, values: own }: Group): boolean =>
       a === 0 &&
       values.some(
         (other) =>
-          other.a === 0 && !own.includes(other.values[0]!) && MAX_PEER_FACTOR * other.b > b / own.length,
+          other.a === 0 && !own.includes(other.values[0]!) && ANOMALY.minFactor * other.b > b / own.length,
       );
     return leadingGroups(suspects, levels)
       .filter((group) => isSampleLabel || !isLikeOtherNew(group))
@@ -116,9 +109,7 @@ export function findLabelChanges(given: Sides<TalliedSide>, noise: number): Labe
         (group) =>
           isSampleLabel || hasTakenOver(group) || group.b - group.a <= MAX_SHARE * (levels.b - levels.a),
       )
-      .filter((group) =>
-        standsOut(group, levels, { noise, minShare: isSampleLabel ? MIN_SAMPLE_SHARE : MIN_SHARE }),
-      )
+      .filter((group) => standsOut(group, levels, noise))
       .map((group) => ({
         score: scoreOf(group, levels),
         change: {
@@ -175,7 +166,7 @@ function leadingGroups(values: Group[], levels: Sides<number>): Group[] {
 function standsOut(
   { a, b }: Group,
   levels: Sides<number>,
-  { noise, minShare }: Record<"noise" | "minShare", number>,
+  noise: number,
 ): boolean {
   const whole = Math.max(levels.b - levels.a, b - a);
   const usualShare = Math.max(LEAST_SHARE, a / (levels.a || 1));
@@ -184,7 +175,7 @@ function standsOut(
   const excess = b - a - usualShare * whole;
   // Values scatter independently, each with a variance in proportion to its cost.
   const variance = noise ** 2 * usualShare * (1 - usualShare);
-  return excess >= Math.max(minShare * (1 - usualShare) * whole, MIN_Z * Math.sqrt(variance));
+  return excess >= Math.max(MIN_SHARE * (1 - usualShare) * whole, MIN_PICKED_Z * Math.sqrt(variance));
 }
 
 function scoreOf(group: Group, levels: Sides<number>): number {

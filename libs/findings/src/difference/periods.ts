@@ -11,6 +11,7 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import type { Span } from "../anomalies/timeline.ts";
 import type { Sides } from "../regressions/row-table.ts";
+import { ANOMALY, MIN_UNIFORM_CHANGE } from "../thresholds.ts";
 
 /** A half-open range in Unix milliseconds. */
 export interface Period {
@@ -26,8 +27,6 @@ export interface PeakPeriods extends Sides<Period> {
   readonly hasGivenBaseline?: boolean;
 }
 
-/** We look for a rate's baseline at least this far around the window, if the range allows. */
-const MIN_REACH_MS = 30 * MINUTE_MS;
 const MAX_STEPS = 720;
 const MIN_STEP_MS = 5000;
 /** Peaks are ranked by their mean over this time, so that a lasting one beats a single profile. */
@@ -42,13 +41,14 @@ const GAUGE_FRACTION = 1 / 20;
  */
 const DISTANCE_PENALTY = 0.1;
 /** Two levels are alike below the first ratio, and clearly apart above the second. */
-const RATIO = { alike: 1.1, apart: 4 / 3 };
+const RATIO = { alike: 1 + MIN_UNIFORM_CHANGE, apart: 4 / 3 };
 /** A chart's first level is measured over this fraction of the time before a window. */
 const OPENING_FRACTION = 1 / 5;
 
 /** Returns the grid on which {@link choosePeriods} needs the usage. It lies within the range. */
 export function gridAround(range: Period, window: Period = range, isGauge = false): TimeGrid {
-  const reachMs = Math.max(MIN_REACH_MS, 2 * (window.endMs - window.startMs));
+  // The window may lie anywhere in a spike, and a rate's baseline must be outside of that.
+  const reachMs = Math.max(ANOMALY.briefMs, 2 * (window.endMs - window.startMs));
   const startMs = isGauge ? range.startMs : Math.max(range.startMs, window.startMs - reachMs);
   const lengthMs = (isGauge ? window.endMs : Math.min(range.endMs, window.endMs + reachMs)) - startMs;
   const stepCount = Math.min(MAX_STEPS, Math.ceil(lengthMs / MIN_STEP_MS));

@@ -14,7 +14,7 @@ import {
 } from "./row-table.ts";
 import { chooseColumns, sumInclusive } from "./inclusive-columns.ts";
 import type { Measurement } from "./measure.ts";
-import { testShare } from "./shares.ts";
+import { testShare, Z_95 } from "./shares.ts";
 
 /**
  * The change of a row (a function or call pair in a comparison's list) after correcting for the
@@ -185,7 +185,7 @@ function ranSideBySide({ a, b }: Layout): boolean {
 /** Returns half the width of the interval that a row of this share has without any scatter. */
 function plainMargin(share: number, { a, b }: Layout): number {
   const ofSampling = a.sampleValue / a.total + b.sampleValue / b.total;
-  return 1.96 * Math.sqrt(Math.max(NOISE_FLOOR ** 2, ofSampling) * Math.min(share, 0.5));
+  return Z_95 * Math.sqrt(Math.max(NOISE_FLOOR ** 2, ofSampling) * Math.min(share, 0.5));
 }
 
 /** Flags the nodes of the line tree that belong to the unchanged code. */

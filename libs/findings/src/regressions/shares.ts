@@ -25,7 +25,7 @@ export interface ShareTest extends ChangeEstimate {
  */
 export const MIN_PICKED_Z = significantZ(300);
 
-const Z_95 = 1.96;
+export const Z_95 = 1.96;
 
 /** Caps shares at 99.9%. Near 100%, the odds and thus the confidence interval become infinite. */
 const MAX_ANGLE = angleOf(0.999);

@@ -1,5 +1,6 @@
 import { blindSpotOf } from "../blind-spot.ts";
 import { levelText, percent, resourceOf } from "../amounts.ts";
+import { MIN_UNIFORM_CHANGE } from "../thresholds.ts";
 import { asWord, inBackticks, type Statement } from "../verdicts.ts";
 import { type Build, runtimeChangeOf } from "./builds.ts";
 import { mapSides, type Sides } from "./row-table.ts";
@@ -49,7 +50,7 @@ function describeVerdict(finding: Measured, context: SummaryContext, details: De
   const { verdict, causes, relatedName } = finding;
   const resource = resourceOf(context.profileTypeId);
   const total = `${resource[0]!.toUpperCase()}${resource.slice(1)} ${moved(context.totalChange)}`;
-  const level = Math.abs(context.totalChange) >= 0.05 && `The total ${moved(context.totalChange)}.`;
+  const level = Math.abs(context.totalChange) >= MIN_UNIFORM_CHANGE && `The total ${moved(context.totalChange)}.`;
   if (verdict === "leak") return describeLeak(details.leak!, context);
   const blindSpot = blindSpotOf(context.profileTypeId);
   if (blindSpot) return ["Cannot tell whether memory leaks.", blindSpot, level];

@@ -17,8 +17,11 @@ export interface Coverage {
 const MIN_SHARE = 0.5;
 /** Less than this may be the rounding of the system's counters, or the end of a process. */
 const MIN_MISSING_NANOS = 0.15e9;
-/** Time outside of the profile may grow by this share of the run before it is more than noise. */
-const MAX_MISSING_RISE = 0.3;
+/**
+ * A check cannot pass if the cost has risen by this share in a way that the profile doesn't explain,
+ * such as outside of it, or evenly in production traffic.
+ */
+export const MAX_UNEXPLAINED_RISE = 0.3;
 
 const SENTENCE =
   /^The profile covers ([\d.]{1,20}) s of the ([\d.]{1,20}) s of CPU time that the run took(?:, not counting (\d{1,9}) )?/mu;
@@ -66,7 +69,7 @@ export function describeUnprofiledIncrease(
   const missing = (side: RunCoverages): number => mean(side, "runNanos") - mean(side, "profiledNanos");
   const scale = b.operations / a.operations;
   const [before, after] = [scale * missing(a), missing(b)];
-  const allowed = Math.max(MAX_MISSING_RISE, maxIncrease) * scale * mean(a, "runNanos");
+  const allowed = Math.max(MAX_UNEXPLAINED_RISE, maxIncrease) * scale * mean(a, "runNanos");
   return after - before > Math.max(allowed, MIN_MISSING_NANOS)
     ? `The CPU time outside of the profile grew from ${seconds(before)} to ${seconds(after)} per run. ${ADVICE}`
     : undefined;

@@ -23,6 +23,8 @@ export interface EventText extends Statement {
   readonly time: string;
 }
 
+/** A list shows this many events of a service. More would push other services off the screen. */
+export const MAX_EVENTS = 3;
 /** A place with more values is described by their number. */
 const MAX_NAMED_VALUES = 3;
 

@@ -8,8 +8,10 @@
  * too.
  */
 import { crc32 } from "node:zlib";
-import type { ChangesQuery } from "../queries/changes-query.ts";
+import { REPEAT_AGES_MINUTES } from "@hearth/findings/thresholds";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
+
+import type { ChangesQuery } from "../queries/changes-query.ts";
 
 export interface LastDetection {
   /** The end of the time range that was examined. The name is part of the stored format. */
@@ -38,11 +40,16 @@ export interface ScheduledService {
 export const RUNNING_MS = 5 * MINUTE_MS;
 /** Most services send several profiles in this time, which is cheaper to read than `RUNNING_MS`. */
 const NEWEST_MS = MINUTE_MS;
+/** Profiles may arrive this late: the Node.js SDK sends them only once a minute. */
+export const MAX_DELAY_MS = 2 * MINUTE_MS;
 /**
- * A release is examined when it reaches these ages, at which its comparison is repeated. They allow
- * for the delay of uploads, and the first verdict gets several tries.
+ * A release is examined when it reaches these ages. The first verdict gets several tries, and the
+ * others follow when its comparison is to be repeated, and the uploads for that have arrived.
  */
-const RELEASE_AGES_MS = [5, 10, 12, 15, 22, 42, 62, 122, 242].map((minutes) => minutes * MINUTE_MS);
+const RELEASE_AGES_MS = [
+  ...[5, 10, 15].map((minutes) => minutes * MINUTE_MS),
+  ...Object.values(REPEAT_AGES_MINUTES).flat().map((minutes) => minutes * MINUTE_MS + MAX_DELAY_MS),
+];
 
 /** Returns the services to examine now: first those that changed, and then the longest overdue. */
 export function dueServices(

@@ -8,14 +8,12 @@ import { Caller } from "@hearth/tenancy";
 import type { TenantStoreDeps } from "@hearth/tenant-store";
 
 import type { FindingsSettings } from "../config.ts";
+import { MAX_DELAY_MS } from "../checks/detection-schedule.ts";
 import type { MonitorMetrics } from "../metrics.ts";
 
 export interface MonitorDeps extends SmallServiceDeps, TenantStoreDeps {
   readonly metrics: MonitorMetrics;
 }
-
-/** Profiles may arrive this late: the Node.js SDK sends them only once a minute. */
-const MAX_DELAY_MS = 2 * 60_000;
 
 /** A service without a recent release is examined for regressions in one of this many refreshes. */
 const REFRESHES_PER_DETECTION = 24;

@@ -52,19 +52,16 @@ export interface FindingsCall {
   fetchUsage(query: UsageQuery): Promise<UsageReports>;
   fetchRateDuration(range: QueryRange | undefined): Promise<RateDuration>;
   /** Reads sums by stack trace, of a random subset of the profiles if there are many. */
-  fetchAggregates(selection: SampleSelection, stepMs: number): Promise<EncodedAggregates>;
+  fetchAggregates(selection: SampleSelection, stepMs: number): Promise<{ aggregates: EncodedAggregates; application: Application | undefined }>;
   /** Reads the aggregates of two selections in the same layout. */
   fetchComparison(query: ComparisonQuery): Promise<ComparisonInputs>;
   /** Returns encoded `SeriesReport` messages. */
   fetchSeries(query: Scope & { readonly labelNames: readonly string[] }): Promise<readonly Uint8Array[]>;
-  fetchLabelValues(query: Scope & { readonly name: string }): Promise<string[]>;
   /**
    * Returns the time of each service's last profile. It leaves out a service whose eBPF profiles in
    * `recent` only repeat the profiles of another service.
    */
   fetchLastSeen(query: Scope & { readonly recent: QueryRange }): Promise<Map<string, number>>;
-  /** Returns the packages that are the selected service's program, if they are known. */
-  fetchApplication(selection: SampleSelection): Promise<Application | undefined>;
   /** Returns the prefixes of names with which the tenants identify their own code. */
   fetchOwnCodePrefixes(): Promise<string[]>;
 

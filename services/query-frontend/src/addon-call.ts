@@ -13,7 +13,7 @@ import { fetchComparison } from "./queries/aggregates/comparison-query.ts";
 import { optionsOf, selectionOf } from "./queries/analysis-request.ts";
 import { fetchOwnCodePrefixes } from "./queries/functions/own-code-prefixes.ts";
 import { fetchApplication } from "./queries/functions/service-application.ts";
-import { fetchLabelValues, fetchSeries } from "./queries/labels/label-queries.ts";
+import { fetchSeries } from "./queries/labels/label-queries.ts";
 import { fetchLastSeen } from "./queries/labels/last-seen.ts";
 import { fetchRateDuration, withProration } from "./queries/usage/proration.ts";
 import { fetchUsage, halfOpenRange } from "./queries/usage/usage-query.ts";
@@ -58,16 +58,15 @@ export function addonCall(frontend: QueryFrontend, call: QueryCall) {
     fetchUsage: (query: UsageQuery) => fetchUsage(frontend, query, call),
     fetchRateDuration: (range: QueryRange | undefined) => fetchRateDuration(frontend, range, call),
     async fetchAggregates(selection: SampleSelection, stepMs: number) {
+      const application = fetchApplication(frontend, [selection], call);
       const buckets = { stepMs, maxStepMs: stepMs };
       const { sample } = chooseSubset(await fetchAggregateUsage(frontend, selection, call), buckets);
-      return (await fetchAggregates(frontend, [{ ...selection, sample }], buckets, call))[0]!;
+      const [aggregates] = await fetchAggregates(frontend, [{ ...selection, sample }], buckets, call);
+      return { aggregates: aggregates!, application: await application };
     },
     fetchComparison: (query: ComparisonQuery) => fetchComparison(frontend, query, call),
     fetchSeries: (query: Parameters<typeof fetchSeries>[1]) => fetchSeries(frontend, query, call),
-    fetchLabelValues: (query: Parameters<typeof fetchLabelValues>[1]) =>
-      fetchLabelValues(frontend, query, call),
     fetchLastSeen: (query: Parameters<typeof fetchLastSeen>[1]) => fetchLastSeen(frontend, query, call),
-    fetchApplication: (selection: SampleSelection) => fetchApplication(frontend, [selection], call),
     fetchOwnCodePrefixes: () => fetchOwnCodePrefixes(frontend, call),
 
     preferringSdks(askedService: string) {

@@ -1,7 +1,9 @@
 import { aggregateStepMs } from "@hearth/analysis/aggregate-layout";
 import {
+  decodeUsage,
   defaultSelector,
   HAS_STACK_TRACES,
+  oneStep,
   PROFILE_TYPE_LABEL,
   type SampleSelection,
 } from "@hearth/analysis/queries";
@@ -62,12 +64,8 @@ async function runScan(reader: Reader, scan: Scan): Promise<Scan> {
   const { profileTypeId, prefixes, call } = reader;
   const { side } = scan;
   const stepMs = isGauge(profileTypeId) ? aggregateStepMs(side.end - side.start, true) : SCAN_STEP_MS;
-  const selection = selectionOf(reader, side);
-  const [aggregates, application] = await Promise.all([
-    call.fetchAggregates(selection, stepMs),
-    call.fetchApplication(selection),
-  ]);
-  return runTask(call, "scan", { scan, aggregates, profileTypeId, prefixes, application }, aggregates);
+  const inputs = await call.fetchAggregates(selectionOf(reader, side), stepMs);
+  return runTask(call, "scan", { ...inputs, scan, profileTypeId, prefixes }, inputs.aggregates);
 }
 
 /** Picks comparable sides, measures each pair, and concludes (docs/internals/finding-method.md). */
@@ -115,8 +113,9 @@ async function explainCollector(reader: Reader, check: FinishedComparison): Prom
     ...reader.call.parseMatchers(check.b.labelSelector),
     { name: PROFILE_TYPE_LABEL, type: MatchType.REGEX, value: ALLOCATION_TYPES },
   ];
-  const typeIds = await reader.call.fetchLabelValues({ name: PROFILE_TYPE_LABEL, range, matchers });
-  const [profileTypeId] = typeIds.sort();
+  const query = { range, matchers, grid: oneStep(range), groupBy: [PROFILE_TYPE_LABEL] };
+  const { groups } = decodeUsage(await reader.call.fetchUsage(query));
+  const [profileTypeId] = groups.map(({ labels }) => labels[PROFILE_TYPE_LABEL]).sort();
   return profileTypeId ? withAllocator(finding, await measure({ ...reader, profileTypeId }, check)) : finding;
 }
 

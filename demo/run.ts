@@ -35,8 +35,8 @@ async function runDemo(options: Options, signal: AbortSignal): Promise<void> {
 
   const recentMs = Math.min(options.hours, RECENT_HOURS) * HOUR_MS;
   const recent = demo.shop.profilesBetween(startUnixMs - recentMs, startUnixMs).map(withSourceLabels);
-  // Push first what the start page needs: all CPU profiles, which it charts, and the last ten
-  // minutes of the other profile types, which it only lists by name.
+  // Push first what the start page's list needs: all CPU profiles, which it charts, and the last ten
+  // minutes of the other types, which it names. Their anomalies appear once the rest has arrived.
   const { first = [], later = [] } = Object.groupBy(recent, ({ profiler, unixMs }) =>
     profiler === "process_cpu" || unixMs > startUnixMs - 10 * MINUTE_MS ? "first" : "later",
   );

@@ -18,7 +18,6 @@ import {
   table,
   text,
   value,
-  type Block,
   type Report,
   type Row,
   type Text,
@@ -113,7 +112,7 @@ function summarize(event: TypedEvent, nowMs: number): Text {
 }
 
 /** A row has no room for the levels and places of anomalies, so they follow the table. */
-function anomalyNotes({ serviceName, events }: Fleet["services"][number], nowMs: number): Block[] {
+function anomalyNotes({ serviceName, events }: Fleet["services"][number], nowMs: number): Report["blocks"] {
   return events
     .filter(({ isAnomaly }) => isAnomaly)
     .slice(0, MAX_EVENTS)

@@ -44,7 +44,7 @@ import { unnamedBinaries, type Symbolizer, type Symbolization } from "./symboliz
 import { isFault, type KnownFaults } from "./known-faults.ts";
 import type { DatasetReader } from "./leaf-fetcher.ts";
 import { MAX_CACHED_PAGES, isInPages, type Pages, scanPages } from "./sample-pages.ts";
-import type { Cacheable, SectionCache } from "./section-cache.ts";
+import { type Cacheable, estimateSizeBytes, type SectionCache } from "./section-cache.ts";
 import { type Sampling, sizeOfSubsample } from "../subsample-choice.ts";
 
 const SMALL_SECTIONS: ReadonlySet<SectionKind> = new Set([
@@ -496,15 +496,4 @@ async function symbolizeAll(
 /** Returns the build IDs of the binaries that have unnamed frames, in sorted order. */
 function buildIdsOf(all: readonly Symbols[]): string[] {
   return [...new Set(all.flatMap((symbols) => [...unnamedBinaries(symbols).values()]))].sort();
-}
-
-/**
- * Estimates how much memory a value uses by adding up the sizes of its typed arrays and strings,
- * plus a fixed overhead per object.
- */
-export function estimateSizeBytes(value: unknown): number {
-  if (ArrayBuffer.isView(value)) return value.byteLength + 64;
-  if (typeof value === "string") return value.length * 2 + 16;
-  if (typeof value !== "object" || value === null) return 8;
-  return Object.values(value).reduce<number>((sum, item) => sum + estimateSizeBytes(item), 64);
 }

@@ -129,3 +129,14 @@ export class SectionCache {
 
 /** The memory of an entry besides its key and value. */
 const ENTRY_BYTES = 150;
+
+/**
+ * Estimates how much memory a value uses by adding up the sizes of its typed arrays and strings,
+ * plus a fixed overhead per object.
+ */
+export function estimateSizeBytes(value: unknown): number {
+  if (ArrayBuffer.isView(value)) return value.byteLength + 64;
+  if (typeof value === "string") return value.length * 2 + 16;
+  if (typeof value !== "object" || value === null) return 8;
+  return Object.values(value).reduce<number>((sum, item) => sum + estimateSizeBytes(item), 64);
+}

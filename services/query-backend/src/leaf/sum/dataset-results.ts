@@ -10,9 +10,9 @@
  */
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { type DatasetSource, estimateSizeBytes, itemKey } from "../fetch/dataset-source.ts";
+import { type DatasetSource, itemKey } from "../fetch/dataset-source.ts";
 import type { LeafRequest } from "../leaf-request.ts";
-import type { SectionCache } from "../fetch/section-cache.ts";
+import { estimateSizeBytes, type SectionCache } from "../fetch/section-cache.ts";
 import type { Selection } from "../selection.ts";
 
 /** A dataset below both sizes takes hardly more memory in the cache than its result would. */

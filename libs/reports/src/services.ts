@@ -12,16 +12,7 @@ import {
   type TypedEvent,
 } from "./fleet.ts";
 import { describePeriod } from "./period.ts";
-import {
-  paragraph,
-  sentence,
-  table,
-  text,
-  value,
-  type Report,
-  type Row,
-  type Text,
-} from "./report.ts";
+import { paragraph, sentence, table, text, value, type Report, type Row, type Text } from "./report.ts";
 import type { Server } from "./server.ts";
 import { NoDataError, quote, suggest } from "./sources/errors.ts";
 import { nameTypes } from "./sources/type-names.ts";

@@ -52,7 +52,10 @@ export interface FindingsCall {
   fetchUsage(query: UsageQuery): Promise<UsageReports>;
   fetchRateDuration(range: QueryRange | undefined): Promise<RateDuration>;
   /** Reads sums by stack trace, of a random subset of the profiles if there are many. */
-  fetchAggregates(selection: SampleSelection, stepMs: number): Promise<{ aggregates: EncodedAggregates; application: Application | undefined }>;
+  fetchAggregates(
+    selection: SampleSelection,
+    stepMs: number,
+  ): Promise<{ aggregates: EncodedAggregates; application: Application | undefined }>;
   /** Reads the aggregates of two selections in the same layout. */
   fetchComparison(query: ComparisonQuery): Promise<ComparisonInputs>;
   /** Returns encoded `SeriesReport` messages. */

@@ -42,7 +42,10 @@ export interface LocatedPeak extends Sides<MeasuredPeriod> {
  * the baseline. Every chart has a highest point, so a peak that we searched for must be larger than
  * one that a person selected.
  */
-const UNUSUAL = { selected: { z: MAX_UNCHANGED_Z, change: MIN_CHANGE }, searched: { z: ANOMALY.minSignificance, change: 0.25 } };
+const UNUSUAL = {
+  selected: { z: MAX_UNCHANGED_Z, change: MIN_CHANGE },
+  searched: { z: ANOMALY.minSignificance, change: 0.25 },
+};
 /** An instance is named only if its own gauge changed by this fraction of its `LabelChange`. */
 const MIN_OWN_CHANGE = 0.25;
 

@@ -163,11 +163,7 @@ function leadingGroups(values: Group[], levels: Sides<number>): Group[] {
     .filter(({ a }, i) => i === 0 || a < SEVERAL.maxUsualShare * levels.a);
 }
 
-function standsOut(
-  { a, b }: Group,
-  levels: Sides<number>,
-  noise: number,
-): boolean {
+function standsOut({ a, b }: Group, levels: Sides<number>, noise: number): boolean {
   const whole = Math.max(levels.b - levels.a, b - a);
   const usualShare = Math.max(LEAST_SHARE, a / (levels.a || 1));
   const isEverywhere = levels.a > 0 ? usualShare > 1 - LEAST_SHARE : b > (1 - LEAST_SHARE) * levels.b;

@@ -50,7 +50,8 @@ function describeVerdict(finding: Measured, context: SummaryContext, details: De
   const { verdict, causes, relatedName } = finding;
   const resource = resourceOf(context.profileTypeId);
   const total = `${resource[0]!.toUpperCase()}${resource.slice(1)} ${moved(context.totalChange)}`;
-  const level = Math.abs(context.totalChange) >= MIN_UNIFORM_CHANGE && `The total ${moved(context.totalChange)}.`;
+  const level =
+    Math.abs(context.totalChange) >= MIN_UNIFORM_CHANGE && `The total ${moved(context.totalChange)}.`;
   if (verdict === "leak") return describeLeak(details.leak!, context);
   const blindSpot = blindSpotOf(context.profileTypeId);
   if (blindSpot) return ["Cannot tell whether memory leaks.", blindSpot, level];

@@ -48,7 +48,9 @@ export const MAX_DELAY_MS = 2 * MINUTE_MS;
  */
 const RELEASE_AGES_MS = [
   ...[5, 10, 15].map((minutes) => minutes * MINUTE_MS),
-  ...Object.values(REPEAT_AGES_MINUTES).flat().map((minutes) => minutes * MINUTE_MS + MAX_DELAY_MS),
+  ...Object.values(REPEAT_AGES_MINUTES)
+    .flat()
+    .map((minutes) => minutes * MINUTE_MS + MAX_DELAY_MS),
 ];
 
 /** Returns the services to examine now: first those that changed, and then the longest overdue. */

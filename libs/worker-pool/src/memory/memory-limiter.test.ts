@@ -39,11 +39,11 @@ function limiterOf(usedMib: number, threads: readonly string[], isStarved = fals
 it.each([
   { used: 779, threads: ["busy 500"], want: [] },
   { used: 500, threads: [], isStarved: true, want: ["collect"] },
-  { used: 859, threads: ["outgrown 500"], want: ["collect"] },
-  { used: 860, threads: ["idle 90", "outgrown 200", "outgrown 100"], want: ["end outgrown 200", "collect"] },
-  { used: 869, threads: ["idle 20", "busy 300"], want: ["collect"] },
-  { used: 869, threads: ["idle 40", "busy 300"], want: ["end idle 40", "collect"] },
-  { used: 870, threads: ["idle 20", "busy 300"], want: ["end busy 300", "collect"] },
+  { used: 829, threads: ["outgrown 500"], want: ["collect"] },
+  { used: 830, threads: ["idle 90", "outgrown 200", "outgrown 100"], want: ["end outgrown 200", "collect"] },
+  { used: 839, threads: ["idle 20", "busy 300"], want: ["collect"] },
+  { used: 839, threads: ["idle 40", "busy 300"], want: ["end idle 40", "collect"] },
+  { used: 840, threads: ["idle 20", "busy 300"], want: ["end busy 300", "collect"] },
   { used: 990, threads: ["ended 0"], want: ["collect"] },
 ])("does $want at $used MiB with $threads", ({ used, threads, isStarved, want }) => {
   const { limiter, actions } = limiterOf(used, threads, isStarved);
@@ -52,7 +52,7 @@ it.each([
 });
 
 it("rests between collections", async () => {
-  const { limiter, actions, clock } = limiterOf(850, []);
+  const { limiter, actions, clock } = limiterOf(820, []);
   for (const ms of [0, COLLECT_INTERVAL_MS - 1, 1]) {
     await clock.advance(ms);
     limiter.check();

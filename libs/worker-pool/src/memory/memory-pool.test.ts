@@ -14,10 +14,10 @@ const MIB = 2 ** 20;
 const never = new AbortController().signal;
 
 /**
- * The memory pool hands out up to 850 MiB. With the default base, 600 remain, of which 100 are
+ * The memory pool hands out up to 820 MiB. With the default base, 600 remain, of which 100 are
  * shares.
  */
-function memoryPoolOf(baseMib = 250) {
+function memoryPoolOf(baseMib = 220) {
   const clock = new ManualClock();
   const shares = new Map([
     ["compaction", 80 * MIB],
@@ -119,7 +119,7 @@ it("lets a task that fits the share of its work class pass one that has to wait"
 });
 
 it("rejects a query if the base leaves no room, but still starts compaction", async () => {
-  const { ask, after, errors } = memoryPoolOf(840);
+  const { ask, after, errors } = memoryPoolOf(810);
   ask("a", "read", 90);
   ask("b", "compaction", 90);
   expect([await after(COLLECTION_WAIT_MS - 1), errors]).toEqual([[], []]);

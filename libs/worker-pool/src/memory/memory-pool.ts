@@ -299,11 +299,14 @@ export const THRESHOLDS = {
   /** From here on, all threads collect their garbage. */
   collect: 0.78,
   /** `MemoryPool` grants memory up to here. The rest is a margin for wrong predictions. */
-  reserve: 0.85,
+  reserve: 0.82,
   /** Here, `MemoryLimiter` ends the largest thread, but spares tasks within their reservations. */
-  end: 0.86,
-  /** Here, it spares no thread. Under hostile load, usage has overshot this point by 35 MB. */
-  endAny: 0.87,
+  end: 0.83,
+  /**
+   * Here, it spares no thread. Under hostile load, the limiter can be 200 ms late, and usage has then
+   * overshot this point by 51 MiB, or a tenth of a small container.
+   */
+  endAny: 0.84,
 } as const;
 
 /** Returns the oldest waiter of the fairness key that has been charged the least. */

@@ -45,17 +45,17 @@ it.each([
 
 it.each([
   { rule: "work within its reservation goes on", reserved: 100_000, used: 890, next: 0, stops: false },
-  { rule: "work beyond it gets what is free", reserved: 0, used: 840, next: 0, stops: false },
+  { rule: "work beyond it gets what is free", reserved: 0, used: 810, next: 0, stops: false },
   { rule: "work beyond it stops if nothing is", reserved: 0, used: 890, next: 0, stops: true },
   {
     rule: "it leaves others what they have reserved",
     reserved: 0,
-    used: 840,
+    used: 810,
     promised: 20,
     next: 0,
     stops: true,
   },
-  { rule: "a decompression needs free memory", reserved: 100_000, used: 800, next: 90, stops: true },
+  { rule: "a decompression needs free memory", reserved: 100_000, used: 770, next: 90, stops: true },
 ])("$rule", ({ reserved, used, promised = 0, next, stops }) => {
   shareMemoryLimit(1000 * MIB)(promised * MIB);
   // The meter was never restarted, so the whole heap of the test counts as growth.

@@ -111,6 +111,39 @@ describe.each([3, 15])("among %d pods", (podCount) => {
       "cpu all 3x over",
       { [CPU]: (minute) => hourlyJob(minute) * during(285, 291, 3)(minute) },
     ],
+    [
+      "a spike that follows a small bump",
+      "cpu all 5x over",
+      { [CPU]: (minute) => during(296, 306, 1.2)(minute) * during(300, 306, 4.2)(minute) },
+    ],
+    [
+      "a ramp that a job interrupts",
+      "cpu all 4x",
+      { [CPU]: (minute) => growing(260, 0.036)(minute) * during(0, 4, 1.3)(minute % 20) },
+    ],
+    [
+      "a ramp whose top looks like the run of a job",
+      "cpu all 7x",
+      { [CPU]: (minute) => growing(345, 0.43)(minute) + during(3, 13, 4)(minute % 60) - 1 },
+    ],
+    [
+      "a rise of an hour, and a job that runs at both ends of the data",
+      "cpu all 3x over",
+      { [CPU]: (minute) => during(150, 210, 3)(minute) + during(0, 4, 3)((minute + 2) % 30) - 1 },
+    ],
+    [
+      "a rise of one pod while all others restart",
+      "cpu instance 0 5x over",
+      { [CPU]: (minute, pod) => (pod === 0 ? during(300, 308, 5)(minute) : during(298, 299, 0)(minute)) },
+    ],
+    [
+      "a costly new pod among pods that run a job",
+      "cpu new instance 0 2x",
+      {
+        [CPU]: (minute, pod) =>
+          pod === 0 && minute < 290 ? 0 : during(0, 3, 5)(minute % 15) + (pod === 0 ? 1.2 : 0),
+      },
+    ],
     ["a leak in all pods", "heap all 10x", { [HEAP]: growing(300, 0.15) }],
     ["a slow leak in all pods", "heap all 3x", { [HEAP]: growing(160, 0.01) }],
     ["a leak in one pod", "heap instance 0 10x", { [HEAP]: firstPod(growing(300, 0.15)) }],

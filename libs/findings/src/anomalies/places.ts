@@ -101,7 +101,7 @@ function withPeerAsPast(own: Instance, all: readonly Instance[]): readonly numbe
   const { grid, startMs } = own;
   if (!own.isNew) return own.plainLevels;
   const levelOf = ({ plainLevels }: Instance, fromMs: number): number =>
-    meanDuring(plainLevels, grid, { startMs: fromMs, endMs: fromMs + ANOMALY.briefMs });
+    median(levelsDuring(plainLevels, grid, { startMs: fromMs, endMs: fromMs + ANOMALY.briefMs }));
   const older = all.filter((other) => other.startMs < startMs - ANOMALY.minRiseMs);
   const warmMs = startMs + ANOMALY.warmUpMs;
   const running = present(older.map((other) => levelOf(other, warmMs))).sort((a, b) => b - a);
@@ -142,14 +142,14 @@ function anomalyOf(rise: Candidate, own: Instance, peers: readonly Instance[]): 
   };
 }
 
-/** Returns the level of the peers that ran for most of a period, or NaN. */
+/** Returns the level of the peers in a period, or NaN. Those that ran for most of it are preferred. */
 function peerLevelIn(period: MeasuredPeriod, peers: readonly Instance[]): number {
-  return lowerMedian(
-    peers
-      .map(({ plainLevels, grid }) => levelsDuring(plainLevels, grid, period))
-      .filter((levels) => 2 * present(levels).length >= levels.length)
-      .map(mean),
-  );
+  const all = peers.map(({ plainLevels, grid }) => levelsDuring(plainLevels, grid, period));
+  const steady = all.filter((levels) => 2 * present(levels).length >= levels.length);
+  // During a rollout, there may be only peers that warm up.
+  const chosen =
+    steady.length > 0 ? steady : peers.map(({ levels, grid }) => levelsDuring(levels, grid, period));
+  return lowerMedian(chosen.map(mean));
 }
 
 /** One of two peers may be a leader, or have the anomaly too, so we take the lower one. */

@@ -38,6 +38,8 @@ export function findBesideRoutines(
   if (spikes.length === 0) return first;
   const gain = median(spikes.map(({ event }) => gainOf(event)));
   const length = median(spikes.map(({ event, untilMs }) => untilMs - event.timeMs)) / series.grid.stepMs;
+  const runs = spikes.map((each) => spanOf(each, series.grid));
+  const clear = first.unusual.filter(({ isClear }) => isClear).map((each) => spanOf(each, series.grid));
   const plainLevels = [...series.plainLevels];
   for (const { start, end, height } of risesOf(
     series.levels,
@@ -45,28 +47,28 @@ export function findBesideRoutines(
     Math.ceil(2 * length + 2),
   )) {
     const isAlike = ANOMALY.minLikeness * Math.max(height / gain, (end - start - 1) / length) <= 1;
-    if (isAlike && !first.unusual.some((each) => isAllOf({ start, end }, each, series.grid)))
-      plainLevels.fill(NaN, Math.max(0, start - 1), end + 1);
+    // The top of a ramp also stands out from its surroundings, but is not due like a run.
+    const isOfAnomaly = clear.some((own) =>
+      isOnSchedule({ start, end: start }, runs)
+        ? own.start >= start - 1 && own.end <= end + 1
+        : own.start < end && own.end > start,
+    );
+    if (isAlike && !isOfAnomaly) plainLevels.fill(NaN, Math.max(0, start - 1), end + 1);
   }
   const second = divided(findCandidates({ ...series, plainLevels }));
   return { unusual: second.unusual, routines: [...first.routines, ...second.routines] };
 }
 
-/** Tells whether a span has all of a clear rise. */
-function isAllOf(
-  { start, end }: Span,
-  { isClear, event, untilMs }: Candidate,
-  { startMs, stepMs }: TimeGrid,
-): boolean {
-  return isClear && event.timeMs >= startMs + (start - 1) * stepMs && untilMs <= startMs + (end + 1) * stepMs;
+function spanOf({ event, untilMs }: Candidate, { startMs, stepMs }: TimeGrid): Span {
+  return { start: (event.timeMs - startMs) / stepMs, end: (untilMs - startMs) / stepMs };
 }
 
-function isRoutine({ event, untilMs }: Candidate, series: Series, peers: readonly Levels[]): boolean {
+function isRoutine(candidate: Candidate, series: Series, peers: readonly Levels[]): boolean {
+  const { event, untilMs } = candidate;
   const { grid, levels: own, minRise } = series;
   const height = ANOMALY.minLikeness * gainOf(event);
   if (height <= 0) return false;
-  const stepAt = (timeMs: number): number => (timeMs - grid.startMs) / grid.stepMs;
-  const [start, end] = [stepAt(event.timeMs), stepAt(untilMs)];
+  const { start, end } = spanOf(candidate, grid);
   const reach = Math.ceil(Math.max(ANOMALY.briefMs / grid.stepMs, 2 * (end - start)));
   const length = between(own, start, end).filter((level) => level >= event.before.level + height).length;
   const isOther = (rise: Span): boolean => rise.end < start || rise.start > end;
@@ -81,7 +83,9 @@ function isRoutine({ event, untilMs }: Candidate, series: Series, peers: readonl
     : risesOf(own, (floor) => Math.min(height, scaled(floor)), reach).filter(isOther);
   const inPeers = peers.flatMap((levels) => risesOf(levels, scaled, reach));
   const minLength = Math.max(ANOMALY.minLikeness * length - 1, ANOMALY.minRiseMs / grid.stepMs);
-  const isCutShort = (rise: Span): boolean => !(own[rise.start - 1]! >= 0 && own[rise.end]! >= 0);
+  // A run of unknown length, such as one at the end of the series, can only explain a spike.
+  const isCutShort = (rise: Span): boolean =>
+    untilMs - event.timeMs <= ANOMALY.lastingMs && !(own[rise.start - 1]! >= 0 && own[rise.end]! >= 0);
   const alike = distinctTimes([
     ...inOwn.filter((rise) => lengthOf(rise) >= minLength || isCutShort(rise)),
     ...inPeers.filter((rise) => lengthOf(rise) >= minLength),

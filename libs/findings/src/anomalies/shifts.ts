@@ -136,7 +136,10 @@ function follow(line: Timeline, fitted: readonly number[], moves: readonly Move[
   const shifts: Shift[] = [];
   for (const move of moves) {
     const { settled } = move;
-    if (shifts.some((shift) => isBrief(line, shift) && settled < shift.end)) continue;
+    // A spike may wobble, but a small bump must not hide a large rise within it.
+    const isPartOf = (shift: Shift): boolean =>
+      isBrief(line, shift) && settled < shift.end && (isLarge(shift) || !isLarge(move));
+    if (shifts.some(isPartOf)) continue;
     const ended = largest(
       shifts.filter(({ end }) => end >= move.start && end <= settled),
       ({ size }) => Math.abs(size),
@@ -161,18 +164,25 @@ function follow(line: Timeline, fitted: readonly number[], moves: readonly Move[
     }
     // The time of day can take back a small shift, which has then not ended. A large one has.
     const end = endOf(line, shift, isLarge(shift) ? fitted : moved);
-    // Growth may pause or dip, and is still one shift.
-    const begun = shifts.findLastIndex(
-      (each) =>
-        isLarge(each) &&
-        !each.undoes &&
-        each.end === end &&
-        move.start - each.settled <= pointsIn(line, ANOMALY.briefMs),
-    );
-    if (begun < 0 || !isLarge(shift)) shifts.push({ ...shift, end });
+    const next = { ...shift, end };
+    const begun = shifts.findLastIndex((each) => isContinuedBy(line, each, next));
+    if (begun < 0) shifts.push(next);
     else shifts[begun] = { ...shifts[begun]!, settled, size: sizeFrom(shifts[begun]!.baseline) };
   }
   return shifts;
+}
+
+/** Growth may pause, or be interrupted by a job, and is still one shift if all of it ends together. */
+function isContinuedBy(line: Timeline, earlier: Shift, later: Shift): boolean {
+  const isGrowing = ({ start, settled, size }: Move): boolean =>
+    size > 0 && settled - start >= ANOMALY.minBaselineSteps;
+  return (
+    !earlier.undoes &&
+    later.start - earlier.settled <= pointsIn(line, ANOMALY.briefMs) &&
+    // A fall that takes two steps may end the two at different ones.
+    Math.abs(earlier.end - later.end) <= 1 &&
+    ([earlier, later].every(isLarge) || [earlier, later].every(isGrowing))
+  );
 }
 
 export function isLarge({ size }: Move): boolean {

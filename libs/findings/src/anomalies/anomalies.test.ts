@@ -144,6 +144,19 @@ describe.each([3, 15])("among %d pods", (podCount) => {
           pod === 0 && minute < 290 ? 0 : during(0, 3, 5)(minute % 15) + (pod === 0 ? 1.2 : 0),
       },
     ],
+    [
+      "a step that is far higher than the job that is due",
+      "cpu all 6x",
+      { [CPU]: (minute) => (minute >= 357 ? 6 : during(27, 31, 3)(((minute + 29) % 30) + 1)) },
+    ],
+    [
+      "a step of one pod when another pod's job is due",
+      "cpu instance 0 3x",
+      {
+        [CPU]: (minute, pod) =>
+          pod === 1 ? during(10, 13, 3)(minute % 15) : firstPod(during(357, 360, 3))(minute, pod),
+      },
+    ],
     ["a leak in all pods", "heap all 10x", { [HEAP]: growing(300, 0.15) }],
     ["a slow leak in all pods", "heap all 3x", { [HEAP]: growing(160, 0.01) }],
     ["a leak in one pod", "heap instance 0 10x", { [HEAP]: firstPod(growing(300, 0.15)) }],

@@ -81,7 +81,12 @@ function isRoutine(candidate: Candidate, series: Series, peers: readonly Levels[
   const inOwn = isOwnLeak
     ? []
     : risesOf(own, (floor) => Math.min(height, scaled(floor)), reach).filter(isOther);
-  const inPeers = peers.flatMap((levels) => risesOf(levels, scaled, reach));
+  const inPeers = peers.flatMap((levels) => {
+    const rises = risesOf(levels, scaled, reach);
+    // Instances may take turns at a job. But one that keeps running it, and is still there, owns it.
+    const runs = rises.filter((rise) => lengthOf(rise) * grid.stepMs >= ANOMALY.minRiseMs);
+    return runs.length >= ANOMALY.routineCount && levels[start]! >= 0 ? [] : rises;
+  });
   const minLength = Math.max(ANOMALY.minLikeness * length - 1, ANOMALY.minRiseMs / grid.stepMs);
   // A run of unknown length, such as one at the end of the series, can only explain a spike.
   const isCutShort = (rise: Span): boolean =>
@@ -101,6 +106,10 @@ function isRoutine(candidate: Candidate, series: Series, peers: readonly Levels[
     ...inOwn.filter((rise) => 3 * lengthOf(rise) >= length),
     ...lower.filter((rise) => lengthOf(rise) >= minLength),
   ]);
+  // While a rise goes on, its length is unknown. But it is no run if it is far higher than all others.
+  const heights = [...inOwn, ...lower].filter((rise) => lengthOf(rise) > 1).map((rise) => rise.height);
+  if (!event.isOver && heights.length > 1 && gainOf(event) > ANOMALY.minFactor * Math.max(...heights))
+    return false;
   // Rises that keep to a schedule don't explain one at another time.
   const irregular = alike.filter(({ start: step }) => !isOnSchedule({ start: step, end: step }, alike));
   return (

@@ -23,6 +23,8 @@ const DISPATCHERS = [
 const DISPATCHER = new RegExp(DISPATCHERS.map(({ source }) => source).join("|"), "u");
 
 const PYTHON_SERVER = /^(?:cheroot|daphne|granian|gunicorn|hypercorn|uvicorn|waitress|werkzeug)$/u;
+/** A WSGI or ASGI application is an object that can be called, or a function with such a name. */
+const PYTHON_APPLICATION = /(?:__call__|:(?:app|application|(?:[wa]sgi|dispatch|handle)(?:_\w{1,20})?))$/u;
 
 /** Tells whether a web framework passes requests on through the function of this name. */
 export function isDispatcher(name: string): boolean {
@@ -31,9 +33,9 @@ export function isDispatcher(name: string): boolean {
 
 /**
  * Tells whether a function of the service, which `library` has called, only passes the request on
- * to `callee`. That is so if a Python server has called it, and `callee` is a `__call__` method, as
- * the WSGI or ASGI application of any framework has.
+ * to `callee`. That is so if a Python server has called it, and `callee` is the application of a
+ * framework or of an installed program.
  */
 export function wrapsApplication({ library, callee }: { library: string; callee: string }): boolean {
-  return callee.endsWith("__call__") && PYTHON_SERVER.test(library);
+  return PYTHON_SERVER.test(library) && PYTHON_APPLICATION.test(callee);
 }

@@ -326,6 +326,7 @@ describe("a middleware", () => {
     `/app/wsgi.py:label;${DJANGO}/core/handlers/wsgi.py:WSGIHandler.__call__;${DJANGO}/shortcuts.py:render`,
     "/app/run.py:<module>;site-packages/uvicorn/main.py:run;site-packages/starlette/applications.py:__call__",
     "site-packages/waitress/task.py:execute;/app/a.py:label;site-packages/bottle.py:Bottle.__call__",
+    "site-packages/waitress/task.py:execute;/app/a.py:label;site-packages/trac/web/main.py:dispatch_request",
     "main.label;runtime/pprof.Do;net/http.HandlerFunc.ServeHTTP;net/http.serveFile",
     "com/acme/Auth.doFilter;org/web/Chain.doFilter;org/json/Writer.write",
     "app.js:label;node_modules/express/lib/router/index.js:next;node_modules/db/a.js:find",
@@ -343,6 +344,7 @@ describe("a middleware", () => {
       "/app/a.py:view",
       `${DJANGO}/core/handlers/base.py:get_response;/app/a.py:view;${DJANGO}/shortcuts.py:render`,
     ],
+    ["/app/a.py:app", "site-packages/waitress/task.py:execute;/app/a.py:app;site-packages/yaml/a.py:dump"],
     ["a.js:row", "a.js:table;node_modules/_/a.js:map;a.js:row;node_modules/_/a.js:map"],
   ])("leaves %s its own calls", (caller, stack) => {
     expect(callerOf(stack)).toBe(caller);

@@ -4,6 +4,8 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import { CPU, GRID, HEAP, report } from "../../test/simulated-service.ts";
+import { NO_SAMPLES } from "../index.ts";
+import { oneTypePerIncident } from "./incidents.ts";
 
 const LOCKS = "mutex:delay:nanoseconds:contentions:count";
 const WALL = "wall:wall:nanoseconds:wall:nanoseconds";
@@ -249,6 +251,12 @@ describe("an anomaly", () => {
     expect(seen.map(({ totalChange }) => Math.round(totalChange / 5) * 5)).toEqual([5, 10, 20, 30]);
   });
 
+  it("starts after the slow growth that came before it", () => {
+    const script = (minute: number): number =>
+      1 + 0.01 * Math.max(0, Math.min(minute, 345) - 315) + 1.2 * Math.max(0, minute - 345);
+    expect(eventsOf(podsOf({ [HEAP]: script })).map(({ timeMs }) => timeMs / MINUTE_MS)).toEqual([345]);
+  });
+
   it("has the times of a spike, and the matcher of its place", () => {
     expect(eventsOf(podsOf({ [CPU]: firstPod(during(300, 305, 5)) }))).toMatchObject([
       { type: "spike", timeMs: 300 * MINUTE_MS, endMs: 305 * MINUTE_MS, matchers: ['pod="0"'] },
@@ -292,6 +300,20 @@ describe("one incident that several types show", () => {
     expect(eventsOf(podsOf(scripts))).toMatchObject([
       { profileTypeId, otherProfileTypeIds: expect.arrayContaining(otherProfileTypeIds) },
     ]);
+  });
+
+  it.each([
+    [GOROUTINES, 2],
+    [HEAP, 0.03],
+  ])("is listed as %s if the heap has a verdict, and goroutines grow by %d a minute", (type, perMinute) => {
+    const events = [
+      ...eventsOf(podsOf({ [GOROUTINES]: growing(300, perMinute) })),
+      ...eventsOf(podsOf({ [HEAP]: growing(300, 0.1) })).map((event) => ({
+        ...event,
+        finding: { ...NO_SAMPLES, verdict: "leak" as const },
+      })),
+    ];
+    expect(oneTypePerIncident(events, MINUTE_MS)).toMatchObject([{ profileTypeId: type }]);
   });
 
   it("is not joined with one on another pod", () => {

@@ -115,7 +115,14 @@ function mostTelling(group: readonly TypedEvent[]): TypedEvent {
   const factorOf = ({ before, after, profileTypeId }: TypedEvent): number =>
     after.level / (before.level + (kindOf(profileTypeId)?.minRise ?? 0));
   const leak = ranked.find((each) => each.type === "leak" && factorOf(each) >= (time ? factorOf(time) : 0));
-  return group.find(({ finding }) => isRegression(finding)) ?? leak ?? time ?? ranked[0]!;
+  const regression = group.find(({ finding }) => isRegression(finding));
+  // Goroutines that pile up also hold memory, and a check of the heap may notice that first.
+  const isSymptom =
+    regression?.finding?.verdict === "leak" &&
+    !regression.release &&
+    leak &&
+    factorOf(leak) > factorOf(regression);
+  return (isSymptom ? leak : regression) ?? leak ?? time ?? ranked[0]!;
 }
 
 /** Tells whether two events are on different instances. */

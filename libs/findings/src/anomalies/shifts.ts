@@ -107,9 +107,6 @@ function joinMoves(moves: readonly Move[], fitted: readonly number[], maxPause: 
 /** A drift just before or after a jump is not part of it, because it is smaller and far slower. */
 function splitOffDrift(run: readonly Move[], fitted: readonly number[]): Move[] {
   const [first, last] = [run[0]!.start, run.at(-1)!.settled];
-  const speedOf = ({ start, settled, size }: Move): number => Math.abs(size) / (settled + 1 - start);
-  const dwarfs = (a: Move, b: Move): boolean =>
-    a.size / b.size > 2 && speedOf(a) > MIN_SPEED_RATIO * speedOf(b);
   const cut = run.findIndex(({ start, settled }, i) => {
     if (i === 0) return false;
     const end = run[i - 1]!.settled;
@@ -121,6 +118,11 @@ function splitOffDrift(run: readonly Move[], fitted: readonly number[]): Move[] 
   });
   if (cut < 0) return [moveOf(fitted, first, last)];
   return [...splitOffDrift(run.slice(0, cut), fitted), ...splitOffDrift(run.slice(cut), fitted)];
+}
+
+function dwarfs(a: Move, b: Move): boolean {
+  const speedOf = ({ start, settled, size }: Move): number => Math.abs(size) / (settled + 1 - start);
+  return a.size / b.size > 2 && speedOf(a) > MIN_SPEED_RATIO * speedOf(b);
 }
 
 function moveOf(fitted: readonly number[], start: number, settled: number): Move {
@@ -181,6 +183,7 @@ function isContinuedBy(line: Timeline, earlier: Shift, later: Shift): boolean {
     later.start - earlier.settled <= pointsIn(line, ANOMALY.briefMs) &&
     // A fall that takes two steps may end the two at different ones.
     Math.abs(earlier.end - later.end) <= 1 &&
+    !dwarfs(later, earlier) &&
     ([earlier, later].every(isLarge) || [earlier, later].every(isGrowing))
   );
 }

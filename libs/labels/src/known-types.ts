@@ -131,7 +131,7 @@ export const COMMON_HEAP_IDS: ReadonlyMap<KnownType | undefined, string> = new M
 export function commonHeapId(profileTypeId: string): string | undefined {
   const type = knownType(profileTypeId);
   const id = COMMON_HEAP_IDS.get(type);
-  return id !== profileTypeId && type?.unit === profileTypeId.split(":", 3)[2] ? id : undefined;
+  return id && id !== profileTypeId && type!.unit === profileTypeId.split(":", 3)[2] ? id : undefined;
 }
 
 /** Returns the {@link commonHeapId} of a type that has one, and otherwise the type's own ID. */

@@ -98,8 +98,9 @@ export function selectsAlias(matchers: readonly NameMatcher[], profileType: stri
     const { name, operator } = matcher;
     if (!operator?.startsWith("=") || (name !== "__name__" && name !== "__profile_type__")) return false;
     const value = name === "__name__" ? profileType.split(":", 1)[0]! : profileType;
+    if (matcher.matches(value)) return false;
     const alias = aliasValue({ name, value }, profileType);
-    return alias !== value && !matcher.matches(value) && matcher.matches(alias);
+    return alias !== value && matcher.matches(alias);
   });
 }
 

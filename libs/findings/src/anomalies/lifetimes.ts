@@ -56,7 +56,8 @@ export function withoutWarmUps(
   levels: readonly number[],
   { startsMs, instanceCount }: Lifetime,
   grid: TimeGrid,
-): number[] {
+): readonly number[] {
+  if (startsMs.length === 0) return levels;
   const stepAt = (timeMs: number): number => Math.max(0, Math.round((timeMs - grid.startMs) / grid.stepMs));
   const counts = new Uint32Array(levels.length);
   for (const startMs of startsMs) {

@@ -34,6 +34,8 @@ interface Instance extends Series {
   /** The time in which its level is known. */
   readonly startMs: number;
   readonly endMs: number;
+  /** Remembers the results of {@link usualLevelOf}, which each of its new peers asks for. */
+  readonly usualLevels: Map<number, number>;
 }
 
 /**
@@ -85,7 +87,15 @@ function instanceOf(
     isNew: lifetime.startsMs[0]! <= startMs,
     startMs,
     endMs: grid.startMs + (levels.findLastIndex(isKnown) + 1) * grid.stepMs,
+    usualLevels: new Map(),
   };
+}
+
+/** Returns an instance's median level for a while from `startMs` on, which leaves out its jobs. */
+function usualLevelOf({ plainLevels, grid, usualLevels }: Instance, startMs: number): number {
+  const period = { startMs, endMs: startMs + ANOMALY.briefMs };
+  if (!usualLevels.has(startMs)) usualLevels.set(startMs, median(levelsDuring(plainLevels, grid, period)));
+  return usualLevels.get(startMs)!;
 }
 
 function isKnown(level: number): boolean {
@@ -100,15 +110,13 @@ function isKnown(level: number): boolean {
 function withPeerAsPast(own: Instance, all: readonly Instance[]): readonly number[] {
   const { grid, startMs } = own;
   if (!own.isNew) return own.plainLevels;
-  const levelOf = ({ plainLevels }: Instance, fromMs: number): number =>
-    median(levelsDuring(plainLevels, grid, { startMs: fromMs, endMs: fromMs + ANOMALY.briefMs }));
   const older = all.filter((other) => other.startMs < startMs - ANOMALY.minRiseMs);
   const warmMs = startMs + ANOMALY.warmUpMs;
-  const running = present(older.map((other) => levelOf(other, warmMs))).sort((a, b) => b - a);
+  const running = present(older.map((other) => usualLevelOf(other, warmMs))).sort((a, b) => b - a);
   const replaced = older
     .filter(({ endMs }) => endMs < warmMs)
-    .map((other) => levelOf(other, startMs - ANOMALY.briefMs));
-  const ownLevel = levelOf(own, warmMs);
+    .map((other) => usualLevelOf(other, startMs - ANOMALY.briefMs));
+  const ownLevel = usualLevelOf(own, warmMs);
   const choices = present([running[1] ?? running[0] ?? NaN, ...replaced]);
   const past = largest(choices, (level) => -Math.abs(level - ownLevel)) ?? NaN;
   const first = (startMs - grid.startMs) / grid.stepMs;

@@ -35,6 +35,7 @@ export interface Subject {
 export class ServiceAnomalies {
   readonly #grid: TimeGrid;
   readonly #places: PlaceUsages;
+  readonly #placesByType: Record<"instances" | "endpoints", ReadonlyMap<string, LabeledUsage[]>>;
   readonly #defaultTypeId: string;
   readonly #load: readonly number[] | undefined;
   readonly #lifetime: Lifetime;
@@ -48,6 +49,8 @@ export class ServiceAnomalies {
     this.#grid = grid;
     this.#places = places;
     this.#defaultTypeId = defaultTypeId;
+    const byType = (all: readonly LabeledUsage[]) => Map.groupBy(all, (usage) => this.#typeOf(usage));
+    this.#placesByType = { instances: byType(places.instances), endpoints: byType(places.endpoints) };
     const own = this.#lifetimeOf(usages, grid);
     const hasCpu = usages.some((usage) => kindOf(this.#typeOf(usage)) === CPU_TIME);
     this.#load = hasCpu ? own.levels : undefined;
@@ -134,9 +137,7 @@ export class ServiceAnomalies {
   }
 
   #partsOf({ profileTypeId, workload }: Subject, by: "instances" | "endpoints"): LabeledUsage[] {
-    return this.#places[by].filter(
-      (usage) => this.#typeOf(usage) === profileTypeId && isPartOf(workload, usage),
-    );
+    return (this.#placesByType[by].get(profileTypeId) ?? []).filter((usage) => isPartOf(workload, usage));
   }
 
   /**

@@ -19,7 +19,10 @@ const NUMBERS = ["total", "profileCount", "firstMs", "lastMs", "intervalMs", "en
  */
 export function encodeUsage({ groups = [], ...rest }: Report, limit: ResponseLimit): Uint8Array {
   limit.checkValue(rest, "binary");
-  const writer = new WireWriter(1024, limit.check);
+  // The steps are nearly all of a large report. Reserving room for them saves copying it as it grows.
+  const stepBytes = groups.reduce((sum, { sums }) => sum + 16 * sums.length, 0);
+  limit.check(stepBytes);
+  const writer = new WireWriter(1024 + Math.ceil(1.125 * stepBytes), limit.check);
   for (const group of groups) {
     const start = writer.begin(UsageReportSchema.field.groups.number);
     for (const [name, value] of Object.entries(group.labels)) {

@@ -21,6 +21,12 @@ const BENCHMARK =
 const results = (a: number, b: number): string =>
   `goos: linux\nBenchmarkA-2 \t 100\t ${a} ns/op\nBenchmarkB/big-2 \tlog line\n  50\t ${b} ns/op\t 3 B/op\nPASS\n`;
 const GO = { "a.folded": BENCHMARK, "b.folded": BENCHMARK, "a.txt": results(10, 900) };
+/** Two packages have a benchmark of the same name. */
+const namesakes = (a: number, b: number): string =>
+  `pkg: x.io/cart\nBenchmarkA-2 100 ${a} ns/op\nPASS\npkg: x.io/pay.v2\nBenchmarkA-2 100 ${b} ns/op\nPASS\n`;
+const NAMESAKES =
+  "testing.(*B).runN;x.io/cart.BenchmarkA;x.io/cart.sum 100\n" +
+  "testing.(*B).runN;x.io/pay%2ev2_test.BenchmarkA;x.io/pay%2ev2.sign 100\n";
 
 type Seconds = readonly [profiled: number, run: number, lostCount?: number];
 
@@ -121,6 +127,26 @@ describe("check", () => {
       files: { ...GO, out: results(10, 1800) },
       line: "a.folded b.folded --a-work a.txt --b-work out",
       want: 1,
+    },
+    {
+      name: "a slower benchmark whose namesake in another package got faster",
+      files: {
+        "a.folded": NAMESAKES,
+        "b.folded": NAMESAKES,
+        "a.txt": namesakes(10, 900),
+        "b.txt": namesakes(20, 450),
+      },
+      want: 1,
+    },
+    {
+      name: "two unchanged benchmarks of one name",
+      files: {
+        "a.folded": NAMESAKES,
+        "b.folded": NAMESAKES,
+        "a.txt": namesakes(10, 900),
+        "b.txt": namesakes(10, 900),
+      },
+      want: 0,
     },
     { name: "Go benchmarks without results", files: { ...GO, "a.txt": "" }, want: 4 },
     { name: "results on one side only", files: GO, want: 4 },

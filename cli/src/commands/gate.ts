@@ -118,11 +118,12 @@ async function withFixedWork(command: Argv, cwd: string, context: Context): Prom
     command.toSpliced(end, 0, "-run=^$", "-count=1", "-cpu=1", ...flags);
   context.terminal.note("A short trial, to choose the iterations:");
   const { benchmarkOutput = "" } = await record(withFlags("-benchtime=200ms"), { cwd }, context);
-  const results = parseBenchmarks(benchmarkOutput, CPU_METRIC);
+  const results = Map.groupBy(parseBenchmarks(benchmarkOutput, CPU_METRIC), ({ name }) => name);
   if (results.size === 0) throw new NoDataError(`no benchmark ran in ${cwd}`);
-  return Array.from(results, ([name, [nanos]]) => {
+  return Array.from(results, ([name, own]) => {
     const patterns = name.split("/").map((part) => `^${part.replaceAll(/[$()*+.?[\\\]^{|}]/gu, "\\$&")}$`);
-    const count = Math.ceil(BENCHMARK_NANOS / Math.max(1, nanos!));
+    // The pattern selects this name in all packages, so the slowest of them decides.
+    const count = Math.ceil(BENCHMARK_NANOS / Math.max(1, ...own.map(({ value }) => value)));
     return withFlags(`-bench=${patterns.join("/")}`, `-benchtime=${count}x`);
   });
 }

@@ -6,8 +6,14 @@
  */
 import type { Run } from "@hearth/analysis";
 
-/** The values of one metric, by benchmark. With `-count`, a benchmark has several. */
-export type BenchmarkResults = ReadonlyMap<string, readonly number[]>;
+/** One line of the output. With `-count`, a benchmark has several. */
+export interface BenchmarkResult {
+  /** The import path of the benchmark's package. It is empty if the output doesn't state one. */
+  readonly importPath: string;
+  /** Such as `BenchmarkParse/small-8`. Other packages may use the same name. */
+  readonly name: string;
+  readonly value: number;
+}
 
 /**
  * Reads the output of `go test -bench`.
@@ -15,10 +21,12 @@ export type BenchmarkResults = ReadonlyMap<string, readonly number[]>;
  * @param metric - a unit such as `ns/op`.
  * @remarks Source: https://go.dev/design/14313-benchmark-format
  */
-export function parseBenchmarks(output: string, metric: string): BenchmarkResults {
-  const results = new Map<string, number[]>();
+export function parseBenchmarks(output: string, metric: string): BenchmarkResult[] {
+  const results: BenchmarkResult[] = [];
+  let importPath = "";
   let name: string | undefined;
   for (const line of output.split("\n")) {
+    importPath = /^pkg: (\S+)/u.exec(line)?.[1] ?? importPath;
     // If a benchmark prints something, its name and its result end up on different lines.
     name = /^Benchmark\S*(?=\s|$)/u.exec(line)?.[0] ?? name;
     const [iterations = "", ...fields] = line
@@ -27,9 +35,28 @@ export function parseBenchmarks(output: string, metric: string): BenchmarkResult
       .split(/\s+/u);
     const value = Number(fields[fields.indexOf(metric) - 1]);
     if (name !== undefined && /^\d+$/u.test(iterations) && value >= 0)
-      results.set(name, [...(results.get(name) ?? []), value]);
+      results.push({ importPath, name, value });
   }
   return results;
+}
+
+/**
+ * Groups the results of two programs by benchmark. A key has the package only where the name alone
+ * is ambiguous, so a benchmark can still be compared after its module was renamed.
+ */
+export function byBenchmark(
+  sides: readonly (readonly BenchmarkResult[])[],
+): Map<string, BenchmarkResult[]>[] {
+  const ambiguous = new Set(
+    sides.flatMap((results) =>
+      [...Map.groupBy(results, ({ name }) => name)]
+        .filter(([, own]) => own.some(({ importPath }) => importPath !== own[0]!.importPath))
+        .map(([name]) => name),
+    ),
+  );
+  return sides.map((results) =>
+    Map.groupBy(results, ({ importPath, name }) => (ambiguous.has(name) ? `${importPath}.${name}` : name)),
+  );
 }
 
 /** `hearth exec` adds this metric to each result, because `ns/op` is wall-clock time. */
@@ -74,10 +101,17 @@ export function isBenchmarkRun({ tree }: Run): boolean {
   return tree.names.some((name) => name.startsWith("testing.(*B)."));
 }
 
-/** Keeps the stacks of one benchmark. We cannot tell those of its sub-benchmarks apart. */
-export function stacksOfBenchmark(run: Run, benchmark: string): Run {
-  const [functionName] = benchmark.split(/[/-]/u);
-  return keepStacks(run, (name) => `${name}.`.includes(`.${functionName}.`));
+/**
+ * Keeps the stacks of one benchmark. We cannot tell those of its sub-benchmarks apart.
+ *
+ * @param importPath - if it is empty, the benchmarks of this name in all packages are kept.
+ */
+export function stacksOfBenchmark(run: Run, { importPath, name }: Omit<BenchmarkResult, "value">): Run {
+  const [functionName] = name.split(/[/-]/u);
+  // Symbols escape the dots in a package's name, and tests may be in a package of their own.
+  const plain = (symbol: string): string =>
+    symbol.replaceAll("%2e", ".").replace("_test.Benchmark", ".Benchmark");
+  return keepStacks(run, (symbol) => `${plain(symbol)}.`.includes(`${importPath}.${functionName}.`));
 }
 
 /** Returns the stacks that contain a selected function or, if `isKept` is false, all others. */

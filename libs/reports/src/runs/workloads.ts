@@ -6,6 +6,8 @@ import { FileSource, totalOf } from "../sources/file-source.ts";
 import type { Sides, Source } from "../sources/source.ts";
 import { plural } from "../text/numbers.ts";
 import {
+  type BenchmarkResult,
+  byBenchmark,
   CPU_METRIC,
   hasFailed,
   isBenchmarkRun,
@@ -149,27 +151,31 @@ function benchmarks(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): Wor
   const metric = metricOf(sides.a.source.type.id);
   const hasCpuTime = [sides.a, sides.b].flatMap(outputsOf).every((output) => output.includes(CPU_METRIC));
   const gaps: string[] = [];
-  const [a, b] = [sides.a, sides.b].map((side) => {
+  const parsed = [sides.a, sides.b].map((side) => {
     const { source } = side;
     const output = outputsOf(side).join("\n");
     const results = parseBenchmarks(output, metric === "ns/op" && hasCpuTime ? CPU_METRIC : metric);
     const hint = metric === "ns/op" ? "" : "; add -benchmem";
     if (hasFailed(output)) gaps.push(`The benchmarks of ${quote(source.name)} failed.`);
-    else if (results.size === 0)
+    else if (results.length === 0)
       gaps.push(`${quote(source.name)} has no benchmark results in ${metric}${hint}.`);
     return results;
   });
   if (gaps.length > 0) return { workloads: [], gaps };
+  const [a, b] = byBenchmark(parsed);
   const workloads = [...a!].flatMap(([name, before]) => {
     const after = b!.get(name);
     if (!after) {
       gaps.push(`${quote(name)} is missing in ${quote(sides.b.source.name)}.`);
       return [];
     }
+    // Only a name that needs its package has it.
+    const benchmark = name === before[0]!.name ? { importPath: "", name } : before[0]!;
     const own = (all: readonly Run[]) =>
-      all.map((run) => stacksOfBenchmark(run, name)).filter((run) => totalOf(run) > 0);
+      all.map((run) => stacksOfBenchmark(run, benchmark)).filter((run) => totalOf(run) > 0);
     // Go rounds allocations to whole numbers, and a ratio needs more than 0.
-    const costs = { a: before.map((cost) => cost || 0.5), b: after.map((cost) => cost || 0.5) };
+    const costsOf = (all: readonly BenchmarkResult[]): number[] => all.map(({ value }) => value || 0.5);
+    const costs = { a: costsOf(before), b: costsOf(after) };
     return { name, runs: { a: own(runs.a), b: own(runs.b) }, costs, samplingVariance: 0 };
   });
   return { workloads, gaps };

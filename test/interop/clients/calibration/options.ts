@@ -1,7 +1,7 @@
 /*
  * The SDKs' options that change times, intervals, names or units. Each row runs the program of a
  * calibration with some of them. Where a row expects anything but the truth, the manual says why,
- * in docs/concepts/profile-types.md.
+ * in docs/reference/accuracy.md.
  */
 import { JAVA_SNIPPET } from "../java-snippet.ts";
 import { CALIBRATIONS, type Calibration } from "./calibrations.ts";

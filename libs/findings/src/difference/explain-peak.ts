@@ -9,7 +9,7 @@ import { isGauge } from "@hearth/labels/known-types";
 import { mapSides, type Sides } from "../regressions/row-table.ts";
 import type { ComparedSelection, MeasuredPeriod } from "../changes/change-report.ts";
 import type { ChangeExplanation, LabelChange } from "../explanation.ts";
-import { ANOMALY, MAX_UNCHANGED_Z, MIN_CHANGE } from "../thresholds.ts";
+import { MIN_CHANGE } from "../thresholds.ts";
 import { type Difference, explainDifference } from "./difference.ts";
 import { FALLBACK_LABELS, findLabelChanges, type TalliedSide } from "./label-changes.ts";
 import type { PeakPeriods } from "./periods.ts";
@@ -42,10 +42,7 @@ export interface LocatedPeak extends Sides<MeasuredPeriod> {
  * the baseline. Every chart has a highest point, so a peak that we searched for must be larger than
  * one that a person selected.
  */
-const UNUSUAL = {
-  selected: { z: MAX_UNCHANGED_Z, change: MIN_CHANGE },
-  searched: { z: ANOMALY.minSignificance, change: 0.25 },
-};
+const UNUSUAL = { selected: { z: 2, change: MIN_CHANGE }, searched: { z: 5, change: 0.25 } };
 /** An instance is named only if its own gauge changed by this fraction of its `LabelChange`. */
 const MIN_OWN_CHANGE = 0.25;
 

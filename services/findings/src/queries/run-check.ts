@@ -115,7 +115,7 @@ async function explainCollector(reader: Reader, check: FinishedComparison): Prom
   ];
   const query = { range, matchers, grid: oneStep(range), groupBy: [PROFILE_TYPE_LABEL] };
   const { groups } = decodeUsage(await reader.call.fetchUsage(query));
-  const [profileTypeId] = groups.map(({ labels }) => labels[PROFILE_TYPE_LABEL]).sort();
+  const [profileTypeId] = groups.map(({ labels }) => labels[PROFILE_TYPE_LABEL] ?? "").sort();
   return profileTypeId ? withAllocator(finding, await measure({ ...reader, profileTypeId }, check)) : finding;
 }
 

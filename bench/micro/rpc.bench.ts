@@ -63,9 +63,9 @@ export async function register(): Promise<void> {
   const baseUrl = `http://127.0.0.1:${server.port}`;
   const transports: [string, Transport][] = [
     ["in process", inProcessTransport(services, interceptors)],
-    ["Hearth's client and direct route", hearthTransport(baseUrl)],
-    ["Connect's client over HTTP/1.1, direct route", connectTransport(baseUrl, "1.1")],
-    ["Connect's client over HTTP/2, Connect's route", connectTransport(baseUrl, "2")],
+    ["Hearth's client", hearthTransport(baseUrl)],
+    ["Connect's client over HTTP/1.1", connectTransport(baseUrl, "1.1")],
+    ["Connect's client over HTTP/2", connectTransport(baseUrl, "2")],
   ];
   for (const [size, sizeBytes] of [
     ["1 KB", 1_000],

@@ -33,8 +33,8 @@ export const callerKey = createContextKey<Caller | undefined>(undefined, {
 export const requestIdKey: ContextKey<string> = createContextKey("", { description: "request id" });
 
 /**
- * The caller's timeout in ms. Calls that bypass Connect's server adapter (in-process calls, and
- * those in `direct-route.ts`) set it instead of Connect's timer.
+ * The caller's timeout in ms. In-process calls and the server's unary calls set it instead of
+ * Connect's timer, which would also count the time in which this process could not run.
  */
 export const callerTimeKey = createContextKey(Infinity, { description: "the caller's time" });
 

@@ -36,12 +36,7 @@ export function requestMetrics(registry: MetricRegistry) {
     inflightRequests: gauge("inflight_requests", "Requests in progress.", ["method", "route"]),
     connectionsCut: counter(
       "connections_cut_total",
-      "Connections and HTTP/2 streams that were cut because of their number or their memory.",
-      ["limit", "authenticated"],
-    ),
-    responsesCut: counter(
-      "responses_cut_total",
-      "Responses cut off because too many were waiting for slow clients.",
+      "Connections that were closed to make room for new ones.",
     ),
   });
 }

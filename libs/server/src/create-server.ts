@@ -1,4 +1,4 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
 
 import type { Auth, InternalToken } from "@hearth/auth";
@@ -6,10 +6,10 @@ import { invariant } from "@hearth/errors";
 import { acceptAnyUtf8, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import { type Clock, systemRandom } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import { type Caller, type CallerSettings, fairnessKeyOf } from "@hearth/tenancy";
-import { fastify, type FastifyInstance } from "fastify";
+import type { CallerSettings } from "@hearth/tenancy";
+import { fastify, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
 
-import { countPlainResponses, reportEvictedResponses, ResponseMemory } from "./limits/bounded-responses.ts";
+import { countPlainResponses } from "./limits/bounded-responses.ts";
 import { crossOriginProtection } from "./access/cross-origin-protection.ts";
 import {
   admitByRole,
@@ -19,23 +19,22 @@ import {
   type DeclaredRoute,
   enforceRouteRoles,
 } from "./access/roles.ts";
-import { fairnessKeyOfClient, fairnessKeyOfPeer, identifyCaller } from "./access/callers.ts";
+import { identifyCaller } from "./access/callers.ts";
 import { internalTokenCheck } from "./access/internal-calls.ts";
 import { limitConnections, type OpenConnections } from "./connections/open-connections.ts";
 import { type ConnectionLimits, DualProtocolServer } from "./connections/dual-protocol-server.ts";
-import { directRoute } from "./routing/direct-route.ts";
 import type { TlsSource } from "./connections/tls-acceptor.ts";
 import { Drain } from "./connections/drain.ts";
 import { addDefaultContentType, dropOverlongTimeouts, requestPath } from "./routing/normalize-request.ts";
 import { type HealthStatus, healthService } from "./operations/health.ts";
-import { countRequests, type RequestCounting, traceRequests } from "./observation/instrumentation.ts";
+import { countRequests, traceRequests } from "./observation/instrumentation.ts";
 import { alsoListenOnLoopback, listenOn } from "./connections/listen.ts";
 import { handleUnrouted, plainErrorHandler } from "./routing/plain-errors.ts";
 import { observe, type RequestObserver } from "./observation/observed-requests.ts";
 import { admitCalls, restrictOperatorRoutes, type OperatorAccess } from "./access/operator-access.ts";
 import { compressPlainResponses } from "./routing/response-gzip.ts";
-import { RequestMemory } from "./limits/request-memory.ts";
 import { admission } from "./limits/admission.ts";
+import { discardUnreadBody } from "./limits/read-body.ts";
 import { type CallBounds, rpcOptions, rpcRoutes, type RpcRoutesOptions } from "./routing/rpc-routes.ts";
 
 export interface ListenerSettings extends CallBounds {
@@ -55,12 +54,10 @@ export interface ListenerSettings extends CallBounds {
    */
   readonly trustedHosts?: readonly string[];
   /**
-   * The maximum total size of the request bodies held in memory at any one time. It applies only to
-   * client-facing listeners. If it is 0 or omitted, there is no limit.
+   * The limit on the bytes that clients' requests and responses hold in flight. If it is 0 or
+   * omitted, there is no limit.
    */
   readonly maxRequestMemoryBytes?: number;
-  /** Like `maxRequestMemoryBytes`, for the responses that clients have not read yet. */
-  readonly maxResponseMemoryBytes?: number;
   /** How long the server waits for pending requests during shutdown before it aborts them. */
   readonly gracefulShutdownTimeoutMs: number;
   /** If this is absent, connections are not encrypted. */
@@ -105,8 +102,7 @@ export interface ServerDeps {
   /** Learns how requests end, including those that are rejected before they reach a handler. */
   readonly observer?: RequestObserver | undefined;
   /**
-   * The connection limit that all ports of a process share. By default, this port gets its own,
-   * from `settings.limits`.
+   * The connection limit that all ports of a process share. By default, this port gets its own.
    */
   readonly connections?: OpenConnections | undefined;
 }
@@ -123,9 +119,6 @@ export const defaultLimits: ConnectionLimits = {
   idleTimeoutMs: 120_000,
   stallTimeoutMs: 180_000,
   maxConcurrentStreams: 250,
-  maxConnections: 10_000,
-  maxConnectionBytes: 2 ** 30,
-  maxUnreadBytes: 128 * 2 ** 20,
 };
 
 /**
@@ -142,7 +135,6 @@ export function createServer(settings: ListenerSettings, deps: ServerDeps): Hear
 export class HearthServer implements AsyncDisposable {
   readonly #settings: ListenerSettings;
   readonly #clock: Clock;
-  readonly #server: DualProtocolServer;
   readonly #app: FastifyInstance;
   readonly #drain: Drain;
   readonly #closing = new AbortController();
@@ -154,11 +146,6 @@ export class HearthServer implements AsyncDisposable {
     this.#clock = deps.clock;
     this.#drain = new Drain(deps.clock);
     acceptAnyUtf8();
-    const connections = deps.connections ?? limitConnections(settings.limits, deps);
-    this.#server = new DualProtocolServer(settings.limits, settings.tls, connections);
-    this.#server.on("handshakeError", ({ code }: NodeJS.ErrnoException) =>
-      deps.logger.debug("TLS handshake failed", { code }),
-    );
     const { services: operatorServices, access } = deps.operator ?? NO_OPERATOR;
     const services = [
       ...deps.services,
@@ -174,8 +161,6 @@ export class HearthServer implements AsyncDisposable {
       admit: auth ? admitByRole(auth, roles) : deps.callers && admitCalls(operatorServices, access),
       audit: auth && auditInterceptor(auth, roles),
     });
-    const counting = deps.callers && { metrics: deps.metrics, clock: deps.clock };
-    const direct = directRoute({ ...settings, ...rpc, counting, nextRequestId });
     const rejectsCrossOrigin = crossOriginProtection({
       trustedHosts: [],
       ...settings,
@@ -184,38 +169,30 @@ export class HearthServer implements AsyncDisposable {
       declared,
     });
     const rejectsUnauthenticated = internalTokenCheck(deps.internalToken, settings.tls !== undefined);
-    const memory = deps.callers && new RequestMemory(settings.maxRequestMemoryBytes ?? 0, deps);
-    const responses =
-      deps.callers && new ResponseMemory(settings.maxResponseMemoryBytes ?? 0, reportEvictedResponses(deps));
     const callers = {
       multitenancyEnabled: deps.callers?.multitenancyEnabled ?? false,
       identify: auth?.identify,
     };
-    const fairnessKeyOf = (caller: Caller): string =>
-      deps.callers
-        ? fairnessKeyOfClient(caller)
-        : fairnessKeyOfPeer(caller, deps.internalToken, settings.port);
-    this.#app = createApp(
-      this.#server,
-      { ...settings, callers, memory, fairnessKeyOf },
-      (request, response, caller) => {
-        if (rejectsUnauthenticated(request, response)) return true;
-        this.#drain.noteRequest(request.url ?? "");
-        if (this.#drain.hasBegun) closeAfterResponse(request, response);
-        // Nearly every response depends on the tenant, which shared caches know nothing about.
-        // Routes with public content replace this header.
-        if (deps.callers) response.setHeader("cache-control", "private, no-store");
-        responses?.track(request, response, fairnessKeyOf(caller));
-        if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
-        // `direct` is a fast path that bypasses Fastify. Skip it while the server is closing, so
-        // that new requests reach Fastify, which rejects them.
-        return (
-          rejectsCrossOrigin(request, response) ||
-          (!this.#closing.signal.aborted && direct(request, response))
-        );
-      },
-    );
-    addRoutes(this.#app, settings, { ...deps, rpc, counting, declared });
+    const admit = admission(settings, { ...deps, declared });
+    this.#app = createApp(settings, deps, ({ raw: request, routeOptions }, { raw: response }) => {
+      const caller = identifyCaller(request, callers);
+      this.#drain.noteRequest(request.url ?? "");
+      if (this.#drain.hasBegun) closeAfterResponse(request, response);
+      // Nearly every response depends on the tenant, which shared caches know nothing about.
+      // Routes with public content replace this header.
+      if (deps.callers) response.setHeader("cache-control", "private, no-store");
+      if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
+      return (
+        admit({ request, response, caller, route: routeOptions.url }) &&
+        !rejectsUnauthenticated(request, response) &&
+        !rejectsCrossOrigin(request, response)
+      );
+    });
+    addRoutes(this.#app, settings, { ...deps, rpc, declared });
+  }
+
+  get #server(): Server {
+    return this.#app.server;
   }
 
   /**
@@ -287,35 +264,49 @@ function closeAfterResponse(request: IncomingMessage | Http2ServerRequest, respo
 }
 
 /**
- * Creates the Fastify app that handles the requests received by `server`.
+ * Creates the Fastify app, and the server that feeds it.
  *
- * @param handleDirectly - called for each request before Fastify sees it. If the callback returns
- *   true, the request has been handled and Fastify is bypassed.
+ * @param enter - is called first for each request. It returns false if it has ended the request.
  */
 function createApp(
-  server: DualProtocolServer,
-  settings: ListenerSettings & {
-    readonly callers: CallerSettings;
-    readonly memory: RequestMemory | undefined;
-    readonly fairnessKeyOf: (caller: Caller) => string;
-  },
-  handleDirectly: (request: IncomingMessage, response: ServerResponse, caller: Caller) => boolean,
+  settings: ListenerSettings,
+  deps: ServerDeps,
+  enter: (request: FastifyRequest, reply: FastifyReply) => boolean,
 ): FastifyInstance {
-  const admit = admission(settings.memory, settings.maxRequestMemoryBytes);
+  const connections = deps.connections ?? limitConnections(deps);
+  const sendError = plainErrorHandler(deps.logger);
+  const onRequest = (request: FastifyRequest, reply: FastifyReply, proceed: () => void): void => {
+    if (enter(request, reply)) return proceed();
+    discardUnreadBody(request.raw);
+    reply.hijack();
+  };
   const app = fastify({
     logger: false,
     bodyLimit: settings.readMaxBytes,
     genReqId: nextRequestId,
+    rewriteUrl: ({ url = "/" }) => requestPath(url),
+    // Fastify runs no hooks for a URL that it cannot decode.
+    frameworkErrors(error, request, reply) {
+      discardUnreadBody(request.raw);
+      try {
+        onRequest(request, reply, () => void sendError(error, request, reply));
+      } catch (rejection) {
+        sendError(rejection, request, reply);
+      }
+    },
     serverFactory: (handler) =>
-      server.on("request", (request, response) => {
-        const caller = identifyCaller(request, settings.callers);
-        if (!server.count(request, response, settings.fairnessKeyOf(caller))) return;
-        request.url = requestPath(request.url ?? "/");
-        admit(request, response, fairnessKeyOf(caller.tenants), () => {
-          if (!handleDirectly(request, response, caller)) handler(request, response);
-        });
-      }),
+      new DualProtocolServer(settings.limits, connections, handler, settings.tls).on(
+        "handshakeError",
+        ({ code }: NodeJS.ErrnoException) => deps.logger.debug("TLS handshake failed", { code }),
+      ),
   });
+  if (deps.callers) countRequests(app, deps);
+  app.addHook("onRequest", onRequest);
+  app.addHook("onSend", (request, _reply, _payload, done) => {
+    discardUnreadBody(request.raw);
+    done();
+  });
+  app.setErrorHandler(sendError);
   // Remove Fastify's default body parsers, which would parse JSON even for unknown paths. Routes
   // that need a body register their own parser.
   app.removeAllContentTypeParsers();
@@ -328,23 +319,20 @@ function addRoutes(
   settings: ListenerSettings,
   {
     rpc,
-    counting,
     declared,
     ...deps
   }: ServerDeps & {
     readonly rpc: RpcRoutesOptions;
-    readonly counting: RequestCounting | undefined;
     readonly declared: DeclaredRoute[];
   },
 ): void {
   app.addHook("onRequest", (request, _, done) => {
     dropOverlongTimeouts(request.raw.headers);
     addDefaultContentType(request.raw);
+    if (request.method === "GET") discardUnreadBody(request.raw);
     done();
   });
-  if (counting) countRequests(app, counting);
   handleUnrouted(app);
-  app.setErrorHandler(plainErrorHandler(deps.logger));
   void app.register(
     async (scope) => {
       await scope.register(rpcRoutes(rpc));

@@ -36,7 +36,7 @@ export {
 } from "./access/operator-access.ts";
 export { operationsRoutes, type Outage, registerOutageRoutes } from "./operations/operations-routes.ts";
 export { HttpRejection, plainErrorHandler, sendPlainError } from "./routing/plain-errors.ts";
-export { countWork, countWorkInTurn } from "./limits/request-memory.ts";
+export { countEstimate, waitToDecode } from "./limits/in-flight.ts";
 export { readBody } from "./limits/read-body.ts";
 export { replaceReadTimeout } from "./connections/dual-protocol-server.ts";
 export { Readiness, type ReadinessCheck, type ReadinessScope } from "./operations/readiness.ts";

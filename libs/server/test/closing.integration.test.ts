@@ -12,6 +12,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 
+import { OpenConnections } from "../src/connections/open-connections.ts";
 import { defaultLimits, needs, replaceReadTimeout } from "../src/index.ts";
 import { DualProtocolServer } from "../src/connections/dual-protocol-server.ts";
 import { startServer } from "./support/start-server.ts";
@@ -184,11 +185,15 @@ describe("a request with its own read timeout", () => {
     { name: "HTTP/1.1", send: viaHttp1 },
     { name: "HTTP/2", send: viaHttp2 },
   ])("outlasts a later request, until its own limit: $name", async ({ send }) => {
-    const server = new DualProtocolServer({ ...defaultLimits, requestTimeoutMs: 20 });
+    const server: DualProtocolServer = new DualProtocolServer(
+      { ...defaultLimits, requestTimeoutMs: 20 },
+      new OpenConnections(2),
+      (request) => server.emit("handled", request),
+    );
     Object.assign(server, { connectionsCheckingInterval: 10, headersTimeout: 0, requestTimeout: 0 });
     const limit = Promise.withResolvers<void>();
     const clock = { ...systemClock, sleep: () => limit.promise };
-    server.once("request", (request) => replaceReadTimeout(request, 1, clock));
+    server.once("handled", (request) => replaceReadTimeout(request, 1, clock));
     await once(server.listen(0, "127.0.0.1"), "listening");
     const untilCut = (path: string) =>
       new Promise((resolve) => {
@@ -199,7 +204,7 @@ describe("a request with its own read timeout", () => {
           .resume();
       });
     const ownIsCut = untilCut("/own");
-    const [{ socket }] = (await once(server, "request")) as [{ socket: Duplex }];
+    const [{ socket }] = (await once(server, "handled")) as [{ socket: Duplex }];
     // Set the timeout only now. On a busy machine, it could otherwise expire before the first
     // request has been parsed.
     server.requestTimeout = 20;

@@ -23,6 +23,7 @@ import {
   httpTlsSettings,
   TlsMetrics,
 } from "../src/index.ts";
+import { OpenConnections } from "../src/connections/open-connections.ts";
 import type { ConnectionLimits } from "../src/connections/dual-protocol-server.ts";
 import type { HttpTlsSettings } from "../src/tls/http-tls-settings.ts";
 import { CA_PATH, NODE, UNTRUSTED } from "./support/certificates.ts";
@@ -52,8 +53,13 @@ async function openTls(changes: Partial<HttpTlsSettings> = {}, nowMs = 0) {
   return { tls, registry, reloads };
 }
 
-function listen(tls: CertificateFiles, limits: Partial<ConnectionLimits> = {}) {
+function listen(
+  tls: CertificateFiles,
+  limits: Partial<ConnectionLimits> = {},
+  connections?: OpenConnections,
+) {
   return startServer({
+    connections,
     services: [implement(QuerierService, { labelNames: () => ({ names: ["pod"] }) })],
     settings: {
       tls,
@@ -153,7 +159,7 @@ describe.each([
   });
 
   it("makes room at the connection limit", async () => {
-    await using server = await listen((await openTls()).tls, { maxConnections: 1 });
+    await using server = await listen((await openTls()).tls, {}, new OpenConnections(1));
     const { closed } = await stall(server.port);
     expect(await isServed(server.port)).toBe(true);
     expect(await closed).toBe("");

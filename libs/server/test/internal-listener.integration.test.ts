@@ -114,7 +114,7 @@ describe.each(TRANSPORTS)("an internal call by $name", ({ make }) => {
   });
 });
 
-describe("the direct route", () => {
+describe("a binary call", () => {
   it.each([
     { name: "a body that cannot be decoded", headers: {}, status: 400, code: "invalid_argument" },
     {

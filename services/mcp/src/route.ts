@@ -1,6 +1,6 @@
 import { CanceledError, InvalidArgumentError } from "@hearth/errors";
 import { KeyedSemaphore } from "@hearth/runtime";
-import { callerOf, countWork, needs, readBody, type Routes } from "@hearth/server";
+import { callerOf, countEstimate, needs, readBody, type Routes } from "@hearth/server";
 import { fairnessKeyOf } from "@hearth/tenancy";
 import type { FastifyRequest } from "fastify";
 
@@ -40,7 +40,7 @@ export function mcpRoutes(settings: McpSettings, deps: RespondDeps): Routes {
       // Most servers never get such a request, so they need not load the MCP SDK.
       const { respond } = await import("./respond.ts");
       const limits: Pick<McpRequest, "onResponse" | "limitConcurrency"> = {
-        onResponse: (sizeBytes) => countWork(request.raw, DECODED_SIZE_FACTOR * sizeBytes),
+        onResponse: (sizeBytes) => countEstimate(request.raw, DECODED_SIZE_FACTOR * sizeBytes),
         limitConcurrency: (call, signal) => calls.run(fairnessKeyOf(tenants), call, signal),
       };
       const response = await respond(

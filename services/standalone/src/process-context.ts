@@ -33,7 +33,6 @@ import {
 } from "@hearth/rpc/clients";
 import { systemClock, systemRandom, TaskGroup, type Clock, type Random } from "@hearth/runtime";
 import {
-  defaultLimits,
   limitConnections,
   type OpenConnections,
   CertificateFiles,
@@ -117,13 +116,11 @@ export class ProcessContext {
     this.logger = logger;
     this.registry = new MetricRegistry(settings.metrics);
     this.requestMetrics = requestMetrics(this.registry);
-    this.connections = limitConnections(
-      {
-        ...defaultLimits,
-        maxConnectionBytes: settings.server.maxConnectionMemoryBytes,
-      },
-      { clock: this.clock, logger: logger.child("server"), metrics: this.requestMetrics },
-    );
+    this.connections = limitConnections({
+      clock: this.clock,
+      logger: logger.child("server"),
+      metrics: this.requestMetrics,
+    });
     this.tlsMetrics = new TlsMetrics(this.registry);
     this.tasks = new TaskGroup((name, error) => onFailure(`task ${name} failed: ${String(error)}`, error));
     this.resources.defer(() => logger.flush());

@@ -66,18 +66,7 @@ export const serverSettings = defineSettings("Server", {
   maxRequestMemoryBytes: setting.sizeBytes({
     flag: "server.max-request-memory",
     default: 536_870_912,
-    doc: "Memory for all client requests: their bodies, and what is decompressed and prepared from them. Each tenant may use half of it. 0: no limit.",
-  }),
-  maxResponseMemoryBytes: setting.sizeBytes({
-    flag: "server.max-response-memory",
-    default: 134_217_728,
-    doc: "Memory for the responses that wait for their clients to read them, before compression. When it is full, the tenant that uses the most loses its oldest response. 0: no limit.",
-  }),
-  maxConnectionMemoryBytes: setting.sizeBytes({
-    flag: "server.max-connection-memory",
-    default: 1_073_741_824,
-    min: 1_048_576,
-    doc: "Memory for the connections of all ports and their open requests, without bodies. Callers that have not authenticated share a quarter of it. When it is full, they lose connections first, and then the tenant that uses the most.",
+    doc: "Memory for the requests that clients have in flight: their bodies, what is decoded from them, and responses that have not been sent. A tenant may use a quarter of it for the bodies of pushes, a quarter for decoding them, and a quarter for queries. 0: no limit.",
   }),
   maxMessageFields: setting.int({
     flag: "server.max-message-fields",

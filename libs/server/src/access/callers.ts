@@ -7,7 +7,7 @@ import { Caller, type CallerSettings, fairnessKeyOf, identityName } from "@heart
 
 const callers = new WeakMap<IncomingMessage, Caller>();
 
-/** Decides who sent a request. The server calls this first, whichever path the request takes. */
+/** Decides who sent a request. The server calls this first. */
 export function identifyCaller(request: IncomingMessage, settings: CallerSettings): Caller {
   const caller = new Caller(
     { headers: request.headers, remoteAddress: request.socket.remoteAddress },
@@ -29,13 +29,10 @@ export function callerOf(request: IncomingMessage): Caller {
  * have not authenticated. No tenant can have this name.
  */
 export const UNAUTHENTICATED = "<unauthenticated>";
-/** The key for connections that could not authenticate yet, such as those in a TLS handshake. */
-export const NEW_CONNECTIONS = "<new connections>";
-export const UNAUTHENTICATED_KEYS: readonly string[] = [UNAUTHENTICATED, NEW_CONNECTIONS];
 
 /**
- * Returns the fairness key of a client's connection, request and response: the name under which
- * they count toward the server's limits. With authentication off, it is the tenant that the client
+ * Returns the fairness key of a client's request: the name under which
+ * it counts toward the server's limits. With authentication off, it is the tenant that the client
  * names.
  */
 export function fairnessKeyOfClient({ identity, tenants }: Caller): string {
@@ -46,16 +43,8 @@ export function fairnessKeyOfClient({ identity, tenants }: Caller): string {
   return tenants.length > 0 ? fairnessKeyOf(tenants) : identityName(identity);
 }
 
-/**
- * Returns the fairness key for a caller on an internal port. Each port has a key of its own, so
- * that a flood of internal calls cannot displace the connections to Raft's port.
- */
-export function fairnessKeyOfPeer(
-  { request }: Caller,
-  token: InternalToken | undefined,
-  port: number,
-): string {
+/** Returns whether a caller on an internal port is one of Hearth's processes, as far as we can tell. */
+export function isPeer({ request }: Caller, token: InternalToken | undefined): boolean {
   const sent = request.headers[INTERNAL_TOKEN_HEADER];
-  const isPeer = !token?.isRequired || (typeof sent === "string" && token.accepts(sent));
-  return isPeer ? `<port ${port}>` : UNAUTHENTICATED;
+  return !token?.isRequired || (typeof sent === "string" && token.accepts(sent));
 }

@@ -1,6 +1,6 @@
 import { once } from "node:events";
-import { Agent, get, type IncomingMessage } from "node:http";
-import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
+import { get, type IncomingMessage } from "node:http";
+import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";
 import { join } from "node:path";
 
@@ -11,12 +11,11 @@ import { INTERNAL_TOKEN_HEADER } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 
-import { type Eviction, OpenConnections } from "./open-connections.ts";
-import { UNAUTHENTICATED } from "../access/callers.ts";
+import { OpenConnections } from "./open-connections.ts";
 import { needs, readTlsFiles, type Routes, serverTls } from "../index.ts";
 import { type StartOptions, startServer } from "../../test/support/start-server.ts";
 
-const CAPACITY = { maxConnections: 16, maxConnectionBytes: 2 ** 21 };
+const MAX_CONNECTIONS = 16;
 const SELF = join(import.meta.dirname, "..", "..", "..", "rpc", "test", "certificates", "self");
 const tls = await readTlsFiles(
   { caPath: `${SELF}.crt`, certPath: `${SELF}.crt`, keyPath: `${SELF}.key` },
@@ -37,14 +36,14 @@ const internalToken = new InternalToken({
 const bearer = (name: string) => ({ authorization: `Bearer ${testToken(name)}` });
 
 async function start(options: StartOptions) {
-  const evictions: Eviction[] = [];
-  const connections = new OpenConnections(CAPACITY, (cut) => evictions.push(cut));
-  const settings = { gracefulShutdownTimeoutMs: 0, ...options.settings };
-  return Object.assign(await startServer({ ...options, settings, connections }), { evictions, connections });
+  const cut = { count: 0 };
+  const connections = new OpenConnections(MAX_CONNECTIONS, () => cut.count++);
+  const settings = { gracefulShutdownTimeoutMs: 0, maxRequestMemoryBytes: 4 << 20, ...options.settings };
+  return Object.assign(await startServer({ ...options, settings, connections }), { cut, connections });
 }
 
-/** Sends requests whose responses can never be sent, and waits until each is handled or cut. */
-async function holdStreams(url: string, count: number, headers: object): Promise<ClientHttp2Session> {
+/** Sends requests whose responses can never be sent, and returns how many the server has taken. */
+async function holdStreams(url: string, count: number, headers: object): Promise<number> {
   const session = connectHttp2(url, {
     ...tls,
     rejectUnauthorized: false,
@@ -52,86 +51,76 @@ async function holdStreams(url: string, count: number, headers: object): Promise
   });
   session.on("error", () => undefined);
   const streams = Array.from({ length: count }, () => session.request({ ":path": "/live", ...headers }));
-  await Promise.all(
-    streams.map(
-      (stream) =>
-        new Promise((settle) => stream.on("response", settle).on("close", settle).on("error", settle)),
-    ),
+  const outcomes = streams.map(
+    (stream) =>
+      new Promise((settle) => {
+        stream.on("response", () => settle(true)).on("error", () => undefined);
+        stream.on("close", () => settle(false));
+      }),
   );
-  return session;
+  return (await Promise.all(outcomes)).filter(Boolean).length;
 }
 
-/** Returns the status of a request, and whether its connection had been open before. */
-async function ask(url: string, agent: Agent, headers: object): Promise<[number | undefined, boolean]> {
-  const request = get(`${url}/live`, { agent, headers: { ...headers } });
+async function statusOf(url: string, headers: object): Promise<number | undefined> {
+  const request = get(url, { agent: false, headers: { ...headers } });
   const [response] = (await once(request, "response")) as [IncomingMessage];
   await once(response.resume(), "end");
-  return [response.statusCode, request.reusedSocket];
+  return response.statusCode;
 }
 
+const routes: Routes[] = [(app) => void app.get("/work", needs("write"), () => "done")];
+const peer = { [INTERNAL_TOKEN_HEADER]: internalToken.current };
+
 describe.each([
-  { flood: "connections", connectionCount: 20, streamCount: 1 },
-  { flood: "streams", connectionCount: 2, streamCount: 100 },
-])("a flood of $flood with unread responses", ({ connectionCount, streamCount }) => {
-  const peer = { [INTERNAL_TOKEN_HEADER]: internalToken.current };
-  it.each([
-    { from: "an unauthenticated client", options: { auth }, hostile: {}, loser: UNAUTHENTICATED },
-    {
-      from: "a wrong token",
-      options: { auth },
-      hostile: { ...bearer("x"), ":path": "/metrics" },
-      loser: UNAUTHENTICATED,
-    },
-    { from: "a tenant", options: { auth }, hostile: bearer("red"), loser: "red" },
-    {
-      from: "a caller without a tenant",
-      options: {},
-      hostile: {},
-      honest: { "x-scope-orgid": "a" },
-      loser: UNAUTHENTICATED,
-    },
-    {
-      from: "an unauthenticated client on an internal port",
-      options: { isInternal: true, internalToken },
-      hostile: {},
-      honest: peer,
-      loser: UNAUTHENTICATED,
-    },
-  ])("from $from hurts nobody else", async ({ options, hostile, honest = bearer("blue"), loser }) => {
-    await using server = await start(options);
-    const agent = new Agent({ keepAlive: true });
-    await ask(server.baseUrl, agent, honest);
-    for (let i = 0; i < connectionCount; i++) await holdStreams(server.baseUrl, streamCount, hostile);
-    expect(new Set(server.evictions.map(({ fairnessKey }) => fairnessKey))).toEqual(new Set([loser]));
-    expect(await ask(server.baseUrl, new Agent(), honest)).toEqual([200, false]);
-    expect(await ask(server.baseUrl, agent, honest)).toEqual([200, true]);
+  { from: "an unauthenticated client", options: { auth }, hostile: {} },
+  { from: "a wrong token", options: { auth }, hostile: { ...bearer("x"), ":path": "/metrics" } },
+  { from: "a path that cannot be decoded", options: { auth }, hostile: { ":path": "/%zz" } },
+  { from: "a tenant", options: { auth }, hostile: { ...bearer("red"), ":path": "/work" } },
+  { from: "a caller without a tenant", options: {}, hostile: {}, honest: { "x-scope-orgid": "a" } },
+  {
+    from: "a stranger on an internal port",
+    options: { isInternal: true, internalToken },
+    hostile: {},
+    honest: peer,
+  },
+])("unread responses for $from", ({ options, hostile, honest = bearer("blue") }) => {
+  it("protect no connection", async () => {
+    await using server = await start({ ...options, routes });
+    for (let i = 0; i < MAX_CONNECTIONS + 4; i++) await holdStreams(server.baseUrl, 1, hostile);
+    expect(server.cut.count).toBe(4);
+    expect(await statusOf(`${server.baseUrl}/work`, honest)).toBe(200);
+  });
+
+  it("are limited, and hurt nobody else", async () => {
+    await using server = await start({ ...options, routes });
+    for (let i = 0; i < 2; i++) await holdStreams(server.baseUrl, 100, hostile);
+    expect(await holdStreams(server.baseUrl, 100, hostile)).toBe(0);
+    expect(await statusOf(`${server.baseUrl}/work`, honest)).toBe(200);
   });
 });
 
-it("closes an unauthenticated client's encrypted connection that has too many streams", async () => {
-  await using server = await start({ auth, settings: { tls: serverTls(tls) } });
-  const session = await holdStreams(`https://localhost:${server.port}`, 100, {});
-  if (!session.destroyed) await new Promise((resolve) => session.once("close", resolve));
-  expect(server.evictions).toEqual([{ fairnessKey: UNAUTHENTICATED, limit: "memory" }]);
+it("answers a probe while strangers hold all that they may", async () => {
+  await using server = await start({ auth });
+  expect(await holdStreams(server.baseUrl, 100, {})).toBeLessThan(100);
+  expect(await statusOf(`${server.baseUrl}/live`, {})).toBe(200);
 });
 
 it("counts headers, which HTTP/2 can repeat for one byte each", async () => {
   await using server = await start({ auth });
-  await holdStreams(server.baseUrl, 15, { "x-padding": "x".repeat(15_000) });
-  expect(server.evictions).toEqual([{ fairnessKey: UNAUTHENTICATED, limit: "memory" }]);
+  const plainCount = await holdStreams(server.baseUrl, 100, bearer("blue"));
+  const paddedCount = await holdStreams(server.baseUrl, 100, { "x-padding": "x".repeat(15_000) });
+  expect(paddedCount).toBeLessThan(0.75 * plainCount);
 });
 
-it("counts the buffers of pipelined requests that wait", async () => {
-  const routes: Routes[] = [
-    (app) => void app.get("/never", needs("none"), () => new Promise(() => undefined)),
-  ];
-  await using server = await start({ auth, routes });
-  const sockets = Array.from({ length: 4 }, () =>
-    connect(server.port, "127.0.0.1").on("error", () => undefined),
-  );
-  for (const socket of sockets) socket.resume().write("GET /never HTTP/1.1\r\nhost: a\r\n\r\n".repeat(2));
-  await new Promise((resolve) => sockets.map((socket) => socket.once("close", resolve)));
-  expect(server.evictions[0]).toEqual({ fairnessKey: UNAUTHENTICATED, limit: "memory" });
+it("keeps the oldest connection while it waits for the server", async () => {
+  const [asked, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+  const slow: Routes = (app) => void app.get("/slow", needs("none"), () => (asked.resolve(), answer.promise));
+  await using server = await start({ routes: [slow] });
+  const status = statusOf(`${server.baseUrl}/slow`, {});
+  await asked.promise;
+  for (let i = 0; i < 2 * MAX_CONNECTIONS; i++) await holdStreams(server.baseUrl, 1, {});
+  answer.resolve("late");
+  expect(await status).toBe(200);
 });
 
 it("shares one limit among ports, and counts unfinished handshakes", async () => {
@@ -146,5 +135,5 @@ it("shares one limit among ports, and counts unfinished handshakes", async () =>
     const silent = connect(second.port, "127.0.0.1").on("error", () => undefined);
     await once(silent.resume(), "connect");
   }
-  expect(first.evictions.length).toBeGreaterThan(0);
+  expect(first.cut.count).toBeGreaterThan(0);
 });

@@ -3,7 +3,6 @@ import {
   constants,
   Http2ServerRequest,
   Http2ServerResponse,
-  type Http2Session,
   type IncomingHttpHeaders,
   performServerHandshake,
   type ServerHttp2Session,
@@ -14,15 +13,12 @@ import { TLSSocket } from "node:tls";
 
 import { type Clock, deadline, noteAccepted, systemClock } from "@hearth/runtime";
 
-import { UNAUTHENTICATED } from "../access/callers.ts";
 import { Http1Connections } from "./http1-connections.ts";
 import { sniffProtocol } from "./http2-preface.ts";
-import { type ConnectionCapacity, type OpenConnection, OpenConnections } from "./open-connections.ts";
-import { serveOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
+import type { OpenConnection, OpenConnections } from "./open-connections.ts";
 import { TlsAcceptor, type TlsSource } from "./tls-acceptor.ts";
-import { UnreadBodies } from "./unread-bodies.ts";
 
-export interface ConnectionLimits extends ConnectionCapacity {
+export interface ConnectionLimits {
   /**
    * How long a client may take to send the headers of a request. The same limit applies to the
    * TLS handshake and to the first bytes on a new connection.
@@ -42,8 +38,6 @@ export interface ConnectionLimits extends ConnectionCapacity {
   readonly stallTimeoutMs: number;
   /** The maximum number of concurrent streams per HTTP/2 connection. */
   readonly maxConcurrentStreams: number;
-  /** The maximum memory for request data of all HTTP/2 streams that has not been read yet. */
-  readonly maxUnreadBytes: number;
 }
 
 const MAX_HEADER_BYTES = 16 << 10;
@@ -60,19 +54,12 @@ const MAX_RESPONSE_LISTENERS = 20;
 const STREAM_WINDOW_BYTES = 4 << 20;
 const SESSION_WINDOW_BYTES = 16 << 20;
 
-/** Roughly the resident memory that each layer of a connection takes. */
-const LAYER_BYTES = { tcp: 8 << 10, tls: 32 << 10, http1: 12 << 10, http2: 32 << 10 } as const;
-/** Roughly the resident memory of an open request, without its headers and its body. */
-const REQUEST_BYTES = 20 << 10;
-/** An HTTP/2 request with a body takes this much more, mostly for the stages of an RPC. */
-const STREAMED_BODY_BYTES = 44 << 10;
-/** The memory that a header takes besides its text. */
-const HEADER_BYTES = 64;
+export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
 /**
  * Serves HTTP/1.1 and HTTP/2 on the same port, with or without TLS, detecting the protocol from the
  * first bytes of each connection. The class extends Node's HTTP/1.1 server, which takes care of
- * listening and timeouts. It emits HTTP/2 streams as requests too. A failed TLS handshake triggers
+ * listening and timeouts. A failed TLS handshake triggers
  * a `handshakeError` event.
  *
  * `Upgrade: h2c` is not supported, since RFC 9113 removed it.
@@ -87,28 +74,15 @@ export class DualProtocolServer extends Http1Server {
   readonly #sessions = new Set<ServerHttp2Session>();
   readonly #http2Sockets = new Set<Socket>();
   readonly #open: OpenConnections;
-  /** Finds a request's connection by its HTTP/1.1 socket or its HTTP/2 session. */
-  readonly #connections = new WeakMap<Socket | Http2Session, OpenConnection>();
-  readonly #unread: UnreadBodies;
-  /**
-   * Unauthenticated clients have a separate limit, so that their bodies cannot displace those of
-   * authenticated clients.
-   */
-  readonly #unreadUnauthenticated: UnreadBodies;
+  readonly #http1Connections = new WeakMap<Socket, OpenConnection>();
+  readonly #handler: RequestHandler;
 
-  constructor(limits: ConnectionLimits, tls?: TlsSource, open = new OpenConnections(limits)) {
-    super({
-      noDelay: true,
-      keepAlive: true,
-      maxHeaderSize: MAX_HEADER_BYTES,
-      ServerResponse: PipelinedResponse,
-    });
+  /** @param handler - gets the requests of both protocols, those of HTTP/1.1 one at a time. */
+  constructor(limits: ConnectionLimits, open: OpenConnections, handler: RequestHandler, tls?: TlsSource) {
+    super({ noDelay: true, keepAlive: true, maxHeaderSize: MAX_HEADER_BYTES });
     this.#limits = limits;
     this.#open = open;
-    this.#unread = new UnreadBodies(limits.maxUnreadBytes);
-    this.#unreadUnauthenticated = new UnreadBodies(
-      Math.min(limits.maxUnreadBytes, open.maxUnauthenticatedBytes / 2),
-    );
+    this.#handler = handler;
     this.headersTimeout = limits.headersTimeoutMs;
     this.requestTimeout = limits.requestTimeoutMs;
     this.keepAliveTimeout = limits.idleTimeoutMs;
@@ -118,42 +92,7 @@ export class DualProtocolServer extends Http1Server {
     this.#acceptHttp1 = this.listeners("connection") as ((socket: Socket) => void)[];
     this.removeAllListeners("connection");
     this.on("connection", (socket: Socket) => this.#onConnection(socket));
-    this.on("request", (request, response) => this.#onRequest(request, response));
-  }
-
-  /**
-   * Charges the memory of a request to `fairnessKey` (usually its tenant) until the request ends.
-   * Unread HTTP/2 body data counts toward a separate limit.
-   *
-   * @returns false if the request is gone already, or was closed to stay within a limit.
-   */
-  count(
-    request: IncomingMessage | Http2ServerRequest,
-    response: ServerResponse,
-    fairnessKey: string,
-  ): boolean {
-    const stream = "stream" in request ? request.stream : undefined;
-    const channel = stream ?? request.socket;
-    const connection = this.#connections.get(stream?.session ?? request.socket);
-    if (connection === undefined) return false;
-    // Without a body, an HTTP/2 request counts as complete only once it has been read.
-    const waitsForServer = (): boolean =>
-      (request.complete || stream?.endAfterHeaders === true) && !response.headersSent;
-    // By itself, Node would also close a connection that is silent because a query takes minutes.
-    if (!stream) response.on("timeout", () => waitsForServer() || channel.destroy());
-    const end = connection.begin({
-      fairnessKey,
-      sizeBytes: request.rawHeaders.reduce(
-        (sum, { length }) => sum + length + HEADER_BYTES / 2,
-        REQUEST_BYTES + (stream?.endAfterHeaders === false ? STREAMED_BODY_BYTES : 0),
-      ),
-      waitsForServer,
-      evict: () => (stream ? cancel(stream) : channel.destroy()),
-    });
-    (stream ?? response).once("close", end);
-    if (stream?.endAfterHeaders === false)
-      (fairnessKey === UNAUTHENTICATED ? this.#unreadUnauthenticated : this.#unread).track(stream);
-    return connection.isOpen && !channel.destroyed;
+    this.on("request", (request, response) => this.#onHttp1Request(request, response));
   }
 
   /**
@@ -202,10 +141,9 @@ export class DualProtocolServer extends Http1Server {
     noteAccepted();
     // We destroy the socket itself, because an HTTP/2 session would wait for its client to read.
     let outermost = socket;
-    const connection = this.#open.add(socket.remoteAddress ?? "", LAYER_BYTES.tcp, () => outermost.destroy());
-    socket.once("close", connection.end);
-    if (this.#tls) connection.grow(LAYER_BYTES.tls);
-    if (!connection.isOpen) return;
+    const connection = this.#open.add(() => outermost.destroy());
+    socket.once("close", () => this.#open.delete(connection));
+    if (socket.destroyed) return;
     if (this.#tls === undefined) return this.#sniff(socket, connection);
     this.#undecided.add(socket);
     socket.once("close", () => this.#undecided.delete(socket));
@@ -224,23 +162,26 @@ export class DualProtocolServer extends Http1Server {
       // Over TLS, HTTP/2 must have been negotiated in the handshake (RFC 9113, section 3.2).
       const isHttp2 =
         protocol === "http2" && (!(socket instanceof TLSSocket) || socket.alpnProtocol === "h2");
-      connection.establish(isHttp2 ? LAYER_BYTES.http2 : LAYER_BYTES.http1);
-      if (!connection.isOpen) return;
       if (isHttp2) this.#onHttp2(socket, connection);
       else this.#onHttp1(socket, connection);
     });
   }
 
-  #onRequest(request: IncomingMessage | Http2ServerRequest, response: ServerResponse): void {
-    response.setMaxListeners(MAX_RESPONSE_LISTENERS);
-    if (!("stream" in request)) this.#http1.begin(request.socket, response);
-  }
-
   #onHttp1(socket: Socket, connection: OpenConnection): void {
-    this.#connections.set(socket, connection);
+    this.#http1Connections.set(socket, connection);
     this.#http1.add(socket);
     for (const accept of this.#acceptHttp1) accept.call(this, socket);
-    serveOneByOne(socket, connection.grow);
+  }
+
+  #onHttp1Request(request: IncomingMessage, response: ServerResponse): void {
+    const { socket } = request;
+    this.#http1.begin(socket, response, () => {
+      const waitsForServer = (): boolean => request.complete && !response.headersSent;
+      // By itself, Node would also close a connection that is silent because a query takes minutes.
+      response.on("timeout", () => waitsForServer() || socket.destroy());
+      response.once("close", this.#open.begin(this.#http1Connections.get(socket)!, waitsForServer));
+      this.#handler(request, response.setMaxListeners(MAX_RESPONSE_LISTENERS));
+    });
   }
 
   #onHttp2(socket: Socket, connection: OpenConnection): void {
@@ -255,7 +196,6 @@ export class DualProtocolServer extends Http1Server {
         maxHeaderListSize: MAX_HEADER_BYTES,
       },
     });
-    this.#connections.set(session, connection);
     this.#sessions.add(session);
     session.setLocalWindowSize(SESSION_WINDOW_BYTES);
     session.setTimeout(this.#limits.idleTimeoutMs, () => session.close());
@@ -265,18 +205,28 @@ export class DualProtocolServer extends Http1Server {
     session.on("stream", (stream, headers, _flags, rawHeaders?: string[]) => {
       stream.on("error", () => undefined);
       // A reset may arrive together with its request. Node throws at any response to such a stream.
-      if (stream.closed || stream.destroyed || !connection.isOpen) stream.destroy();
-      else this.#onStream(stream, headers, rawHeaders ?? []);
+      if (stream.closed || stream.destroyed || socket.destroyed) stream.destroy();
+      else this.#onStream(connection, stream, headers, rawHeaders ?? []);
     });
   }
 
   /** Node's compatibility layer gives a stream the same interface as an HTTP/1.1 request. */
-  #onStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, rawHeaders: string[]): void {
+  #onStream(
+    connection: OpenConnection,
+    stream: ServerHttp2Stream,
+    headers: IncomingHttpHeaders,
+    rawHeaders: string[],
+  ): void {
     this.#limitTime(stream);
     const request = new Http2ServerRequest(stream, headers, {}, rawHeaders);
     const response = new Http2ServerResponse(stream);
     if (headers.expect === "100-continue") response.writeContinue();
-    this.emit("request", request, response);
+    // Without a body, an HTTP/2 request counts as complete only once it has been read.
+    const waitsForServer = (): boolean =>
+      (request.complete || stream.endAfterHeaders) && !response.headersSent;
+    stream.once("close", this.#open.begin(connection, waitsForServer));
+    response.setMaxListeners(MAX_RESPONSE_LISTENERS);
+    this.#handler(request as unknown as IncomingMessage, response as unknown as ServerResponse);
   }
 
   /**

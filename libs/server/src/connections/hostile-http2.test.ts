@@ -6,8 +6,6 @@ import { connect as connectSocket } from "node:net";
 
 import { describe, expect, it } from "@jest/globals";
 
-import { defaultLimits } from "../index.ts";
-import { STARTS_PER_ITERATION } from "../limits/admission.ts";
 import { startServer } from "../../test/support/start-server.ts";
 
 const CHECK = "/grpc.health.v1.Health/Check";
@@ -25,25 +23,26 @@ function frame(type: number, streamId: number, payload: Buffer): Buffer {
 
 describe("a hostile client", () => {
   it.each([
-    { name: "large chunks", chunks: [Buffer.alloc(2 ** 21)] },
-    { name: "tiny chunks", chunks: Array.from({ length: 4096 }, () => Buffer.alloc(1)) },
-  ])("cannot park a body of $name behind a response that it doesn't accept", async ({ chunks }) => {
-    await using server = await startServer({
-      settings: { limits: { ...defaultLimits, maxUnreadBytes: 2 ** 20 } },
-    });
+    { ":method": "POST", ":path": "/nowhere" },
+    { ":method": "POST", ":path": "/%zz" },
+    { ":method": "GET", ":path": "/live" },
+    { ":method": "POST", ":path": "/live", origin: "http://other.example" },
+    { ":method": "POST", ":path": CHECK, "content-type": "application/proto", "content-encoding": "x" },
+    { ":method": "POST", ":path": CHECK, "content-type": "application/grpc", "grpc-encoding": "x" },
+    { ":method": "POST", ":path": CHECK, "content-type": "application/grpc" },
+  ])("cannot park a body behind a response that it doesn't accept: %j", async (headers) => {
+    await using server = await startServer({ settings: { gracefulShutdownTimeoutMs: 0 } });
     const session = connect(server.baseUrl, { settings: { initialWindowSize: 0 } });
-    const stream = session.request({ ":method": "POST", ":path": "/nowhere" }).on("error", () => undefined);
-    const closed = new Promise((resolve) => stream.once("close", resolve));
-    for (const chunk of chunks)
-      await Promise.race([closed, new Promise((resolve) => stream.write(chunk, resolve))]);
-    await closed;
+    const stream = session.request(headers, { endStream: false }).on("error", () => undefined);
+    // This is more than the stream's window, so it is sent only if the server discards it.
+    const error = await new Promise((resolve) => stream.write(Buffer.alloc(6 << 20), resolve));
     session.destroy();
-    expect(stream.rstCode).toBe(constants.NGHTTP2_REFUSED_STREAM);
+    expect(error).toBeFalsy();
   });
 
-  it("cannot leave requests in flight by resetting them while they wait for their turn", async () => {
+  it("cannot leave requests in flight by resetting them", async () => {
     await using server = await startServer();
-    const ids = Array.from({ length: 4 * STARTS_PER_ITERATION }, (_, i) => 2 * i + 1);
+    const ids = Array.from({ length: 80 }, (_, i) => 2 * i + 1);
     const socket = connectSocket(server.port, "127.0.0.1").on("error", () => undefined);
     socket.write(
       Buffer.concat([
@@ -54,7 +53,6 @@ describe("a hostile client", () => {
       ]),
     );
     await once(socket, "data");
-    // Requests with the same path start in order, so this one waits for all others.
     await (await fetch(`${server.baseUrl}/live`)).text();
     socket.destroy();
     await server[Symbol.asyncDispose]();

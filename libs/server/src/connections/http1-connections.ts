@@ -11,6 +11,12 @@ const BUSY = -1;
 const LINGER_MS = 200;
 
 /**
+ * How many requests a client may send ahead of their responses. Node reads and keeps all of them,
+ * even if the client reads no response. None of the known clients sends ahead at all.
+ */
+export const MAX_PIPELINED_REQUESTS = 8;
+
+/**
  * Tracks which HTTP/1.1 connections are idle. We cannot rely on Node for this, because Node
  * considers a connection idle as soon as the response has been handed to the socket, even if the
  * data is still buffered. Closing the connection at that point would truncate a large response.
@@ -22,8 +28,8 @@ export class Http1Connections {
    * connection is idle.
    */
   readonly #bytesReadWhenIdle = new Map<Socket, number>();
-  /** The number of pending responses on each socket. */
-  readonly #responding = new Map<Socket, number>();
+  /** For each socket, the functions that start its unanswered requests. The first has been called. */
+  readonly #unanswered = new Map<Socket, (() => void)[]>();
   #closing = false;
 
   /**
@@ -32,21 +38,27 @@ export class Http1Connections {
    */
   add(socket: Socket): void {
     this.#bytesReadWhenIdle.set(socket, BUSY);
-    this.#responding.set(socket, 0);
+    this.#unanswered.set(socket, []);
     socket.once("close", () => {
       this.#bytesReadWhenIdle.delete(socket);
-      this.#responding.delete(socket);
+      this.#unanswered.delete(socket);
     });
   }
 
   /**
    * Marks a connection as busy until `response` closes. Call this when the headers of a request
    * have arrived.
+   *
+   * @param start - is called once the connection's earlier requests have their responses, unless it
+   *   closes before. Node would never report the end of a response that still waits behind others.
    */
-  begin(socket: Socket, response: ServerResponse): void {
-    this.#responding.set(socket, (this.#responding.get(socket) ?? 0) + 1);
+  begin(socket: Socket, response: ServerResponse, start: () => void): void {
+    const unanswered = this.#unanswered.get(socket);
+    if (unanswered === undefined || socket.destroyed) return;
+    if (unanswered.push(start) > MAX_PIPELINED_REQUESTS) return void socket.destroy();
     this.#bytesReadWhenIdle.set(socket, BUSY);
     response.once("close", () => this.#onResponseClosed(socket));
+    if (unanswered.length === 1) start();
   }
 
   /** Closes idle connections immediately, and busy connections as soon as they become idle. */
@@ -54,7 +66,7 @@ export class Http1Connections {
     this.#closing = true;
     for (const [socket, bytesRead] of this.#bytesReadWhenIdle) {
       if (bytesRead === socket.bytesRead) socket.destroy();
-      else if (this.#responding.get(socket) === 0) closeWhenSilent(socket);
+      else if (this.#unanswered.get(socket)?.length === 0) closeWhenSilent(socket);
     }
   }
 
@@ -64,10 +76,10 @@ export class Http1Connections {
   }
 
   #onResponseClosed(socket: Socket): void {
-    const left = (this.#responding.get(socket) ?? 1) - 1;
-    if (!this.#bytesReadWhenIdle.has(socket)) return;
-    this.#responding.set(socket, left);
-    if (left > 0) return;
+    const unanswered = this.#unanswered.get(socket);
+    if (unanswered === undefined || socket.destroyed) return;
+    unanswered.shift();
+    if (unanswered[0]) return unanswered[0]();
     this.#bytesReadWhenIdle.set(socket, socket.bytesRead);
     if (this.#closing) closeWhenSilent(socket.end());
   }

@@ -1,4 +1,3 @@
-import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
@@ -7,12 +6,17 @@ import { describe, expect, it } from "@jest/globals";
 
 import { defaultLimits } from "../index.ts";
 import { DualProtocolServer } from "./dual-protocol-server.ts";
+import { MAX_PIPELINED_REQUESTS } from "./http1-connections.ts";
+import { OpenConnections } from "./open-connections.ts";
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 /** Starts a server and opens one connection to it. */
 async function connectTo(handler: Handler): Promise<AsyncDisposable & { readonly socket: Socket }> {
-  const server = new DualProtocolServer(defaultLimits).on("request", handler).listen(0, "127.0.0.1");
+  const server = new DualProtocolServer(defaultLimits, new OpenConnections(1), handler).listen(
+    0,
+    "127.0.0.1",
+  );
   await once(server, "listening");
   const socket = connect((server.address() as AddressInfo).port, "127.0.0.1").setNoDelay(true);
   await once(socket, "connect");
@@ -83,19 +87,6 @@ describe("pipelined requests on one HTTP/1.1 connection", () => {
     },
   );
 
-  it("yield to the event loop after each response", async () => {
-    let turn = 0;
-    const turns: number[] = [];
-    await using connection = await connectTo((_, response) => {
-      turns.push(turn);
-      setImmediate(() => turn++);
-      response.end();
-    });
-    connection.socket.resume().write(REQUESTS[0]!.repeat(100) + REQUESTS[5]!);
-    await once(connection.socket, "close");
-    expect(new Set(turns).size).toBe(101);
-  });
-
   it("do not start while the client reads no responses", async () => {
     let pendingCount = 0;
     const stuck = Promise.withResolvers<void>();
@@ -105,19 +96,17 @@ describe("pipelined requests on one HTTP/1.1 connection", () => {
       if (!response.write(Buffer.alloc(16 << 20))) stuck.resolve();
       response.end();
     });
-    connection.socket.pause().write(REQUESTS[0]!.repeat(1000));
+    connection.socket.pause().write(REQUESTS[0]!.repeat(MAX_PIPELINED_REQUESTS));
     await stuck.promise;
     expect(pendingCount).toBe(1);
   });
 
-  it("are parsed one at a time even if Node rejects them itself", async () => {
-    let readCount = 0;
-    const count = (): void => void readCount++;
-    await using connection = await connectTo(() => undefined);
-    subscribe("http.server.request.start", count);
-    connection.socket.resume().write("GET /without-host HTTP/1.1\r\n\r\n".repeat(100));
-    await once(connection.socket, "close");
-    unsubscribe("http.server.request.start", count);
-    expect(readCount).toBe(1);
+  it("lose their connection if they are too many", async () => {
+    let startedCount = 0;
+    await using connection = await connectTo(() => startedCount++);
+    const socket = connection.socket.on("error", () => undefined);
+    socket.resume().write(REQUESTS[0]!.repeat(MAX_PIPELINED_REQUESTS + 1));
+    await new Promise((resolve) => socket.once("close", resolve));
+    expect(startedCount).toBe(1);
   });
 });

@@ -1,117 +1,75 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { Http2ServerResponse } from "node:http2";
+import { constants, type Http2ServerRequest } from "node:http2";
 
-import { FairQueue, yieldToEventLoop } from "@hearth/runtime";
+import type { InternalToken } from "@hearth/auth";
+import type { Clock } from "@hearth/runtime";
+import type { Caller, CallerSettings } from "@hearth/tenancy";
 
-import { type RequestMemory, UnreadRequests } from "./request-memory.ts";
+import { fairnessKeyOfClient, isPeer, UNAUTHENTICATED } from "../access/callers.ts";
+import type { DeclaredRoute } from "../access/roles.ts";
+import { countBytes, InFlightLimit } from "./in-flight.ts";
 
-/** Calls `begin` once the request may start. `tenant` is its fairness key (see `fairnessKeyOf`). */
-type Admit = (request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void) => void;
+/** Roughly the resident memory of an open request, without its headers and its body. */
+const REQUEST_BYTES = 32 << 10;
+/** An HTTP/2 request with a body takes this much more, mostly for the stages of an RPC. */
+const STREAMED_BODY_BYTES = 32 << 10;
+/** The memory that the name or the value of a header takes besides its text. */
+const HEADER_BYTES = 32;
+/** The total on an internal port. It is only for strangers, who get nothing but 401 there. */
+const INTERNAL_PORT_BYTES = 16 << 20;
+
+interface NewRequest {
+  readonly request: IncomingMessage | Http2ServerRequest;
+  readonly response: ServerResponse;
+  readonly caller: Caller;
+  /** The path under which the request's route was registered, or undefined if it has none. */
+  readonly route: string | undefined;
+}
+
+interface AdmissionDeps {
+  readonly clock: Clock;
+  /** Is undefined on an internal port. */
+  readonly callers?: CallerSettings;
+  readonly internalToken?: InternalToken | undefined;
+  readonly declared: readonly DeclaredRoute[];
+}
 
 /**
- * Chains the checks that can delay or reject a request between its headers and its
- * handler. A request waits first for memory, and then in a queue that serves tenants round-robin,
- * so that freed memory cannot start many requests at once. Its body stays unread meanwhile.
- * "Admission" in docs/internals/architecture.md lists the checks before and after these.
- *
- * @param memory - is undefined on an internal listener, whose requests only wait in the queue.
+ * Returns a function that enters each request of a port into its limit on requests in flight. If the
+ * request does not fit, that function resets its HTTP/2 stream and returns false. With HTTP/1.1, it
+ * throws a `ResourceExhaustedError`.
  */
-export function admission(memory: RequestMemory | undefined, maxUnreadBytes = 0): Admit {
-  const scheduler = new RequestScheduler();
-  // Health probes have their own queue. Behind a flood, they would wait until they were cut off.
-  const probeScheduler = new RequestScheduler();
-  const unread = new UnreadRequests(memory ? maxUnreadBytes : 0);
-  return (request, response, tenant, begin) => {
-    let hasBegun = false;
-    const schedule = (): void =>
-      (isProbe(request) ? probeScheduler : scheduler).add(request, response, tenant, () => {
-        hasBegun = true;
-        unread.resume(request);
-        begin();
-      });
-    if (memory) memory.admit(request, response, tenant, schedule);
-    else schedule();
-    if (!hasBegun) unread.pause(request);
+export function admission(
+  { maxRequestMemoryBytes = 0, pathPrefix }: { maxRequestMemoryBytes?: number; pathPrefix: string },
+  { clock, callers, internalToken, declared }: AdmissionDeps,
+): (arrival: NewRequest) => boolean {
+  const limit = new InFlightLimit(callers ? maxRequestMemoryBytes : INTERNAL_PORT_BYTES, clock);
+  return ({ request, response, caller, route }) => {
+    if (!callers && isPeer(caller, internalToken)) return true;
+    const path = route?.slice(pathPrefix.length);
+    const role = declared.find((each) => each.path === path)?.role;
+    const incoming = request as IncomingMessage;
+    const tenant = callers ? fairnessKeyOfClient(caller) : UNAUTHENTICATED;
+    limit.open(incoming, response, tenant, role === "write" ? "pushes" : "queries");
+    // Health probes must pass while strangers hold all they can. The limit on connections bounds
+    // them, since an HTTP/1.1 connection serves one request at a time.
+    if (role === "none" && !("stream" in request)) return true;
+    try {
+      countBytes(incoming, sizeOf(request));
+      return true;
+    } catch (error) {
+      if (!("stream" in request)) throw error;
+      // A response could itself wait for its reader. This code says that it is safe to send again.
+      request.stream.close(constants.NGHTTP2_REFUSED_STREAM);
+      request.stream.destroy();
+      return false;
+    }
   };
 }
 
-/**
- * The maximum number of requests to start in one iteration of the event loop. Starting a request
- * takes about 0.2 ms, so this keeps an iteration down to a few milliseconds.
- */
-export const STARTS_PER_ITERATION = 20;
-
-interface WaitingRequest {
-  /** The client address and the path. */
-  readonly fairnessKey: string;
-  readonly response: ServerResponse;
-  readonly begin: () => void;
-}
-
-/**
- * Starts requests a few at a time, so that a burst of thousands of requests does not block the main
- * thread. Tenants are served round-robin, and all callers without one count as a single tenant.
- * Within a tenant, each combination of client address and path has its own queue. So neither a
- * flood of pushes nor one from many addresses can hold up other tenants.
- */
-export class RequestScheduler {
-  /** The waiting requests of each tenant. The first tenant in the map is served next. */
-  readonly #waiting = new Map<string, FairQueue<WaitingRequest>>();
-  /**
-   * The number of requests started in the current iteration of the event loop. Whenever this count
-   * is above 0, a call to `#nextIteration` is already scheduled.
-   */
-  #startedCount = 0;
-
-  /**
-   * Starts a request by calling `begin`. If this iteration of the event loop has already started
-   * the maximum number of requests, the call is queued for a later iteration.
-   *
-   * @param tenant - the tenant in whose queue the request waits (see `fairnessKeyOf`).
-   */
-  add(request: IncomingMessage, response: ServerResponse, tenant: string, begin: () => void): void {
-    if (this.#startedCount < STARTS_PER_ITERATION) return this.#begin(begin);
-    if (isClosed(response)) return;
-    const queue = this.#waiting.get(tenant) ?? new FairQueue();
-    const waiting = { fairnessKey: queueOf(request), response, begin };
-    this.#waiting.set(tenant, queue);
-    queue.add(waiting);
-    // Drop a closed request at once, because no limit counts the memory that it holds in the queue.
-    response.once("close", () => queue.drop(waiting));
-  }
-
-  #begin(begin: () => void): void {
-    if (this.#startedCount === 0) void yieldToEventLoop().then(() => this.#nextIteration());
-    this.#startedCount++;
-    begin();
-  }
-
-  #nextIteration(): void {
-    this.#startedCount = 0;
-    // A tenant that is set again moves to the end, where this loop meets it again.
-    for (const [tenant, queue] of this.#waiting) {
-      if (this.#startedCount >= STARTS_PER_ITERATION) return;
-      const next = queue.take();
-      this.#waiting.delete(tenant);
-      if (!queue.isEmpty) this.#waiting.set(tenant, queue);
-      if (next && !isClosed(next.response)) this.#begin(next.begin);
-    }
-  }
-}
-
-/** A closed response never emits `close` again, so nothing would clean up after its request. */
-function isClosed(response: ServerResponse | Http2ServerResponse): boolean {
-  return "stream" in response ? response.stream.destroyed : response.destroyed;
-}
-
-function queueOf({ socket, url = "" }: IncomingMessage): string {
-  return JSON.stringify([socket.remoteAddress, url.split("?", 1)[0]]);
-}
-
-/**
- * Recognizes health probes. Only HTTP/1 counts, because one HTTP/2 connection could put hundreds of
- * requests into their queue at once.
- */
-function isProbe({ httpVersionMajor, url = "" }: IncomingMessage): boolean {
-  return httpVersionMajor === 1 && /^[^?]*\/(?:ready|live)(?:\?|$)/u.test(url);
+/** Headers are counted because HTTP/2 can repeat a large one for a single byte. */
+function sizeOf(request: IncomingMessage | Http2ServerRequest): number {
+  const hasStreamedBody = "stream" in request && !request.stream.endAfterHeaders;
+  const headerBytes = request.rawHeaders.reduce((sum, { length }) => sum + length + HEADER_BYTES, 0);
+  return REQUEST_BYTES + headerBytes + (hasStreamedBody ? STREAMED_BODY_BYTES : 0);
 }

@@ -19,9 +19,9 @@ import {
 } from "@hearth/rpc";
 import { fairnessKeyOf } from "@hearth/tenancy";
 
-import { BodyChunks, tooLarge } from "./read-body.ts";
+import { readBody, tooLarge } from "./read-body.ts";
 import { checkBinaryDecodeCost, checkJsonDecodeCost, decodeMessage, SMALL_BYTES } from "./message-bounds.ts";
-import { countBody } from "./request-memory.ts";
+import { countBytes } from "./in-flight.ts";
 
 /**
  * The context key under which the server stores a call's underlying HTTP request. This allows the
@@ -61,7 +61,6 @@ export function withBoundedRequests(handler: UniversalHandler, bounds: RequestBo
       body,
       contextValues,
       signal: request.signal,
-      announcedBytes: Number(header.get("content-length") ?? 0),
       isJson,
       isZstd,
       isGzip: header.get(isGrpc ? "grpc-encoding" : "content-encoding") === gzipCompression.name,
@@ -109,8 +108,6 @@ interface ReceivedCall {
   readonly body: AsyncIterable<Uint8Array>;
   readonly contextValues: ContextValues;
   readonly signal: AbortSignal;
-  /** The value of the `content-length` header, or 0 if the header is absent. */
-  readonly announcedBytes: number;
   readonly isJson: boolean;
   readonly isGzip: boolean;
   readonly isZstd: boolean;
@@ -163,26 +160,14 @@ class BoundedCall {
   }
 
   async #receive(): Promise<Uint8Array> {
-    const { body, announcedBytes } = this.#call;
+    const { body, contextValues } = this.#call;
     const maxBytes = this.#bounds.readMaxBytes + ENVELOPE_BYTES;
-    if (announcedBytes > maxBytes) throw tooLarge(announcedBytes, maxBytes);
-    const chunks = new BodyChunks();
-    for await (const chunk of body) {
-      this.#count(chunk.length);
-      chunks.add(chunk);
-      if (chunks.sizeBytes > maxBytes) throw tooLarge(chunks.sizeBytes, maxBytes);
-    }
-    return chunks.join();
-  }
-
-  /**
-   * Charges `bytes` against the server's memory limit for request bodies.
-   *
-   * @throws {ResourceExhaustedError} if the limit is exceeded.
-   */
-  #count(bytes: number): void {
-    const incoming = this.#call.contextValues.get(incomingRequestKey);
-    if (incoming) countBody(incoming, bytes);
+    const incoming = contextValues.get(incomingRequestKey);
+    if (incoming) return readBody(incoming, maxBytes);
+    // A call through the gateway has no request of its own, and is in memory already.
+    const whole = Buffer.concat(await Array.fromAsync(body));
+    if (whole.length > maxBytes) throw tooLarge(whole.length, maxBytes);
+    return whole;
   }
 
   /**
@@ -193,7 +178,8 @@ class BoundedCall {
     const { readMaxBytes, maxFields, jsonToBinary } = this.#bounds;
     // Reserve the memory before decompressing. Otherwise, several concurrent requests could
     // together exceed the memory limit.
-    if (isGzip) this.#count(Math.min(statedSize(received), readMaxBytes));
+    const incoming = this.#call.contextValues.get(incomingRequestKey);
+    if (isGzip) countBytes(incoming, Math.min(statedSize(received), readMaxBytes));
     const content = isGzip ? await gzipCompression.decompress(received, readMaxBytes) : received;
     this.#call.contextValues.set(sentMessageKey, { bytes: content, isJson: this.#call.isJson });
     if (content.length <= SMALL_BYTES) return content;

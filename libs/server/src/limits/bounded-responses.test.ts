@@ -1,14 +1,10 @@
-import { EventEmitter, once } from "node:events";
-import { IncomingMessage, type ServerResponse } from "node:http";
-import { connect, constants } from "node:http2";
-import { Socket } from "node:net";
+import { once } from "node:events";
+import { connect } from "node:http2";
 
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { responseFormKey, implement } from "@hearth/rpc";
-import { describe, expect, it } from "@jest/globals";
+import { expect, it } from "@jest/globals";
 
-import { UNAUTHENTICATED } from "../access/callers.ts";
-import { countResponse, ResponseMemory } from "./bounded-responses.ts";
 import { needs } from "../index.ts";
 import { startServer, type StartOptions } from "../../test/support/start-server.ts";
 
@@ -28,70 +24,36 @@ function start(settings: StartOptions["settings"] & {}) {
   return startServer({
     settings,
     services: [querier],
-    routes: [(app) => void app.post("/plain", needs("none"), () => LARGE)],
+    routes: [
+      (app) =>
+        void app.post("/plain", needs("none"), (_, reply) => reply.header("etag", "large").send(LARGE)),
+    ],
   });
 }
-
-describe("ResponseMemory", () => {
-  /** Counts responses such as `a:4` (4 KiB for tenant `a`), and returns those that are cut. */
-  function cutAmong(maxKib: number, steps: readonly string[]): string[] {
-    const memory = new ResponseMemory(maxKib * KIB, () => undefined);
-    const cut: string[] = [];
-    for (const step of steps) {
-      const [tenant = "", kib, fate] = step.split(":");
-      const request = new IncomingMessage(new Socket());
-      const response = Object.assign(new EventEmitter(), { destroy: () => cut.push(step) });
-      memory.track(request, response as unknown as ServerResponse, tenant);
-      if (fate === "gone") response.emit("close");
-      countResponse(request, Number(kib) * KIB);
-      if (fate === "read") response.emit("close");
-    }
-    return cut;
-  }
-
-  it.each([
-    { name: "nothing while all fit", steps: ["a:4", "b:6"], want: [] },
-    { name: "the oldest first", steps: ["a:4", "a:5", "a:3"], want: ["a:4"] },
-    { name: "as many as needed", steps: ["a:4", "a:5", "a:9"], want: ["a:4", "a:5"] },
-    { name: "those of the largest tenant", steps: ["b:2", "a:4", "a:3", "c:3"], want: ["a:4"] },
-    { name: "those of the tenant that becomes the largest", steps: ["b:4", "a:3", "a:5"], want: ["a:3"] },
-    {
-      name: "those of unauthenticated clients first",
-      steps: ["a:6", `${UNAUTHENTICATED}:2`, "b:3"],
-      want: [`${UNAUTHENTICATED}:2`],
-    },
-    {
-      name: "nothing of a tenant for an unauthenticated client",
-      steps: ["a:9", `${UNAUTHENTICATED}:2`],
-      want: [],
-    },
-    { name: "nothing that has been read", steps: ["a:9:read", "a:9:read", "a:9"], want: [] },
-    { name: "nothing for a client that has left", steps: ["a:9", "a:8:gone"], want: [] },
-    { name: "no response that is alone", steps: ["a:50"], want: [] },
-  ])("cuts $name", ({ steps, want }) => {
-    expect(cutAmong(10, steps)).toEqual(want);
-  });
-});
 
 it.each([
   { path: `${QUERIER}/LabelNames`, type: "application/json", body: "{}" },
   { path: `${QUERIER}/LabelValues`, type: "application/json", body: "{}" },
   { path: `${QUERIER}/LabelNames`, type: "application/grpc", body: new Uint8Array(5) },
   { path: "/plain", type: "text/plain", body: "" },
-])("an unread response of $path as $type is cut, though it is compressed", async ({ path, type, body }) => {
-  await using server = await start({ maxResponseMemoryBytes: 150 * KIB, gracefulShutdownTimeoutMs: 0 });
+])("unread responses of $path as $type count toward their tenant's limit", async ({ path, type, body }) => {
+  await using server = await start({ maxRequestMemoryBytes: 2048 * KIB, gracefulShutdownTimeoutMs: 0 });
   // With a window of 0, the server cannot send a byte of any body.
   const session = connect(server.baseUrl, { settings: { initialWindowSize: 0 } });
   const gzip = { "accept-encoding": "gzip", "grpc-accept-encoding": "gzip" };
   const headers = { ":method": "POST", ":path": path, "content-type": type, "x-scope-orgid": "a", ...gzip };
-  const send = () => session.request(headers).end(body).resume();
-  const first = send();
-  await once(first, "response");
-  send();
-  await once(first, "close");
+  // Each holds 165 KiB, and the tenant's queries may hold 512 KiB.
+  for (let i = 0; i < 2; i++) await once(session.request(headers).end(body), "response");
+  const plain = (tenant: string) =>
+    fetch(`${server.baseUrl}/plain`, { method: "POST", headers: { "x-scope-orgid": tenant } });
+  expect(await (await plain("a")).text()).toBe(LARGE);
+
+  await once(session.request(headers).end(body), "response");
+  const rejected = await plain("a");
+  expect([rejected.status, rejected.headers.get("etag")]).toEqual([429, null]);
+  expect(await rejected.text()).toContain("use=queries");
+  expect(await (await plain("b")).text()).toBe(LARGE);
   session.destroy();
-  expect(first.rstCode).toBe(constants.NGHTTP2_CANCEL);
-  expect((await server.registry.expose()).body).toContain("pyroscope_responses_cut_total 1");
 });
 
 it.each(["LabelNames", "LabelValues"])(

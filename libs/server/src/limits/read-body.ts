@@ -3,15 +3,14 @@ import type { IncomingMessage } from "node:http";
 import { CanceledError, ResourceExhaustedError } from "@hearth/errors";
 import { joinBytes } from "@hearth/runtime";
 
-import { countBody } from "./request-memory.ts";
+import { countBytes } from "./in-flight.ts";
 
 /**
  * Reads the body of a request into memory. We listen for stream events because that is cheaper than
- * using an async iterator. If the body turns out to be too large, the promise rejects and the rest
- * of the body is discarded.
+ * using an async iterator. If the body is rejected, the rest of it is discarded.
  *
  * @param createSizeError - creates the error for a body longer than `maxBytes`.
- * @throws {ResourceExhaustedError} if the bodies of all requests together exceed the memory limit.
+ * @throws {ResourceExhaustedError} if the body does not fit into the limit on requests in flight.
  * @throws {CanceledError} if the connection closes before the end of the body.
  */
 export async function readBody(
@@ -20,7 +19,6 @@ export async function readBody(
   createSizeError: (sizeBytes: number, maxBytes: number) => Error = tooLarge,
 ): Promise<Uint8Array> {
   const announcedBytes = Number(request.headers["content-length"] ?? 0);
-  if (announcedBytes > maxBytes) throw createSizeError(announcedBytes, maxBytes);
   return new Promise((resolve, reject) => {
     // The chunks of an HTTP/2 body belong to the connection's read buffer, so we must not free
     // them.
@@ -31,18 +29,24 @@ export async function readBody(
     const onDisconnect = (error?: Error): void => {
       if (!hasEnded) reject(new CanceledError("the client disconnected", { cause: error }));
     };
-    request.on("data", (chunk: Buffer) => {
-      if (hasFailed) return ownsChunks ? freeChunk(chunk) : undefined;
+    let countedBytes = 0;
+    const makeRoomFor = (sizeBytes: number): void => {
       try {
-        const sizeBytes = chunks.sizeBytes + chunk.length;
         if (sizeBytes > maxBytes) throw createSizeError(sizeBytes, maxBytes);
-        countBody(request, chunk.length);
-        chunks.add(chunk);
+        if (sizeBytes > countedBytes) countBytes(request, sizeBytes - countedBytes);
+        countedBytes = Math.max(countedBytes, sizeBytes);
       } catch (error) {
         hasFailed = true;
         chunks.discard();
         reject(error);
       }
+    };
+    // Count the whole body first. In a burst, half-read bodies would otherwise displace each other.
+    makeRoomFor(announcedBytes);
+    request.on("data", (chunk: Buffer) => {
+      if (!hasFailed) makeRoomFor(chunks.sizeBytes + chunk.length);
+      if (!hasFailed) chunks.add(chunk);
+      else if (ownsChunks) freeChunk(chunk);
     });
     request.once("end", () => {
       hasEnded = true;
@@ -54,6 +58,14 @@ export async function readBody(
     request.once("close", onDisconnect);
     if (request.destroyed) onDisconnect();
   });
+}
+
+/**
+ * Discards what nobody reads of a body. Call it when the response begins. An HTTP/2 client could
+ * otherwise leave megabytes in memory that no limit counts, by not accepting that response.
+ */
+export function discardUnreadBody(request: IncomingMessage | undefined): void {
+  if (request?.readableFlowing === null) request.resume();
 }
 
 /** Creates the error for an RPC message that is too large. */
@@ -85,7 +97,7 @@ const TRUSTED_AFTER_BYTES = 4 << 20;
  * Frees a chunk of a body, unless it shares its buffer. In a burst, the garbage collector would let
  * hundreds of megabytes of chunks pile up, and the allocator rarely returns such small buffers.
  */
-export function freeChunk(chunk: Uint8Array): void {
+function freeChunk(chunk: Uint8Array): void {
   if (chunk.length === chunk.buffer.byteLength && chunk.buffer instanceof ArrayBuffer)
     chunk.buffer.transfer(0);
 }

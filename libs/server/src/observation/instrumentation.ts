@@ -40,7 +40,7 @@ export function countRequests(app: FastifyInstance, counting: RequestCounting): 
  * Records metrics for one request, timing it from now until the response ends or the connection
  * closes.
  */
-export function countRequest(
+function countRequest(
   labels: RequestLabels,
   request: IncomingMessage,
   response: ServerResponse,

@@ -1,4 +1,4 @@
-import type { ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
@@ -20,6 +20,7 @@ import { shorten } from "@hearth/errors";
 import { errorInfoOf, httpStatusOf, rejectionIn } from "@hearth/rpc";
 
 import { incomingRequestKey } from "../limits/bounded-requests.ts";
+import { discardUnreadBody } from "../limits/read-body.ts";
 import { connectFailure, libraryRejection, noteFailure } from "../observation/observed-requests.ts";
 
 /**
@@ -37,18 +38,22 @@ const MAX_STATUS_CHARACTERS = 7500;
 const gunzipAsync = promisify(gunzip);
 
 /**
- * Wraps a handler to work around two problems in Connect.
+ * Wraps a handler to work around three problems in Connect.
  *
  * First, Connect reports an undecodable body as `internal`, which makes agents retry forever. We
  * change the code to `invalid_argument`, and add the details that Connect's own errors lack. These
  * errors are raised before any interceptor runs, so we have to rewrite the response itself.
  *
  * Second, Connect writes the response even if the client has disconnected. We drop it in that case.
+ *
+ * Third, it keeps the body of a call that it has rejected, until the response has been sent.
  */
 export function withConnectCorrections(handler: UniversalHandler): UniversalHandler {
   const corrected = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {
     const response = correctGrpc(request, await correctConnect(request, await handler(request)));
-    return response.body ? { ...response, body: untilDisconnected(response.body, request.signal) } : response;
+    if (response.body === undefined) return response;
+    const incoming = request.contextValues?.get(incomingRequestKey);
+    return { ...response, body: untilDisconnected(response.body, incoming, request.signal) };
   };
   return Object.assign(corrected, handler);
 }
@@ -68,12 +73,15 @@ export function abortOnFailedWrite(response: ServerResponse): void {
 
 async function* untilDisconnected(
   body: AsyncIterable<Uint8Array>,
+  incoming: IncomingMessage | undefined,
   gone: AbortSignal,
 ): AsyncIterable<Uint8Array> {
   for await (const chunk of body) {
     if (gone.aborted) return;
+    discardUnreadBody(incoming);
     yield chunk;
   }
+  discardUnreadBody(incoming);
 }
 
 async function correctConnect(

@@ -1,3 +1,5 @@
+import type { IncomingHttpHeaders } from "node:http";
+
 import { base64Decode } from "@bufbuild/protobuf/wire";
 import {
   type ConnectRouter,
@@ -15,6 +17,7 @@ import {
   binaryOptions,
   CALL_IS_OVER,
   callerKey,
+  callerTimeKey,
   gzipCompression,
   jsonOptions,
   mountServices,
@@ -26,7 +29,7 @@ import {
   type ServiceRegistration,
   unaryMethods,
 } from "@hearth/rpc";
-import { type Clock, ResponseLimit } from "@hearth/runtime";
+import { type Clock, deadline, ResponseLimit, systemClock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { authorityOf } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -96,6 +99,7 @@ export function rpcOptions(
     services,
     interceptors: [
       receivedMessageInterceptor(),
+      callerDeadlineInterceptor,
       ...serverInterceptors({
         logger,
         clock,
@@ -190,8 +194,29 @@ function contextOf({ id, raw }: FastifyRequest): ContextValues {
   return createContextValues()
     .set(requestIdKey, id)
     .set(callerKey, callerOf(raw))
+    .set(callerTimeKey, takeTimeoutMs(raw.headers))
     .set(incomingRequestKey, raw);
 }
+
+/**
+ * Removes the timeout of a unary call from its headers, and returns it. Connect's own timer would
+ * also count the time in which this process could not run, and fail calls on a starved machine.
+ * An invalid timeout stays, for Connect to reject.
+ */
+function takeTimeoutMs(headers: IncomingHttpHeaders): number {
+  const timeout = String(headers["connect-timeout-ms"]);
+  const isStream = headers["content-type"]?.includes("connect+") === true;
+  if (isStream || !/^\d{1,10}$/u.test(timeout)) return Infinity;
+  delete headers["connect-timeout-ms"];
+  return Number(timeout);
+}
+
+const callerDeadlineInterceptor: Interceptor = (next) => async (request) => {
+  const timeoutMs = request.contextValues.get(callerTimeKey);
+  if (timeoutMs === Infinity || request.stream) return next(request);
+  using limit = deadline(timeoutMs, systemClock, request.signal);
+  return await next({ ...request, signal: limit.signal });
+};
 
 /**
  * Rejects a request that is not a valid call of this RPC. Like connect-go, we respond to a wrong

@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { DomainError, InternalError, rejectionOf, RestatedError } from "@hearth/errors";
 import { estimateDecompressedBytes } from "@hearth/formats/pprof";
 import { isAbort, isExpected } from "@hearth/rpc";
-import { callerOf, clientSignal, countWorkInTurn, HttpRejection, readBody } from "@hearth/server";
+import { callerOf, clientSignal, HttpRejection, readBody, waitToDecode } from "@hearth/server";
 import { tenantOfPush } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
@@ -122,7 +122,7 @@ export async function chargeProfileMemory(
   let sizeBytes = 0;
   for (const body of bodies)
     sizeBytes += body.length + Math.min(estimateDecompressedBytes(body), body.length * MAX_COUNTED_RATIO);
-  if (request) await countWorkInTurn(request, sizeBytes);
+  await waitToDecode(request, sizeBytes);
 }
 
 /**

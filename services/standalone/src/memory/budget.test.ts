@@ -8,7 +8,6 @@ const MIB = 2 ** 20;
 const TARGETS = ["distributor", "segment-writer", "compaction-worker", "query-frontend", "query-backend"];
 const LIMITS_ON_ONE_ITEM = /body-limit|recording-size|response-size|metadata-size|index-memory/u;
 const JOB_MEMORY = "compaction-worker.job-memory";
-const CONNECTION_MEMORY = "server.max-connection-memory";
 /** These size work, which reserves its memory when it runs. */
 const OF_WORK = new Set([JOB_MEMORY, "query-backend.working-memory", "query-backend.cache-size"]);
 const { byFlag } = buildCatalog(schemas);
@@ -53,7 +52,8 @@ it("fits all budgets and threads into the limit, with settings that are valid", 
       const jobCount = threads.get("compaction-worker.job-concurrency") ?? 0;
       expect(jobCount * (sizes.get(JOB_MEMORY) ?? 0)).toBeLessThan((mib - 128) * MIB);
       const heldBytes = held.reduce((sum, [, bytes]) => sum + bytes, 0);
-      expect(portions.margin + portions.code + heldBytes + portions.work).toBeCloseTo(mib * MIB, 0);
+      expect(portions.buffers - heldBytes).toBeCloseTo((Math.min(mib, 2048) * MIB) / 16, 0);
+      expect(portions.margin + portions.code + portions.buffers + portions.work).toBeCloseTo(mib * MIB, 0);
       expect(portions.work).toBeGreaterThan(0);
       for (const [, bytes] of [...sizes].filter(([flag]) => LIMITS_ON_ONE_ITEM.test(flag)))
         expect(bytes).toBeLessThanOrEqual(((mib - 128) * MIB) / 2);
@@ -85,10 +85,6 @@ it.each([
   { mib: 512, flag: "-scrape.max-targets=9000", want: { maxTargets: 9000 } },
 ])("fits the scraper into $mib MiB with $flag", ({ mib, flag, want }) => {
   expect(budgetOf(mib, 2, "-scrape.targets=a=a:1", flag).settings.scrape).toMatchObject(want);
-});
-
-it.each(["all", "metastore", "segment-writer"])("limits the connections of %s", (target) => {
-  expect(budgetOf(512, 2, `-target=${target}`).sizes.get(CONNECTION_MEMORY)).toBeLessThanOrEqual(64 * MIB);
 });
 
 it("prefers -memory-limit to the container's limit", () => {

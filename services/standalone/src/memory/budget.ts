@@ -49,8 +49,11 @@ const WORK_WEIGHT = 6;
  * fraction is lower if the process also runs a compaction worker.
  */
 const CACHE_FRACTION = { alone: 3 / 4, besideCompaction: 0.55 };
-/** Every process has connections, so they get a fixed fraction before the other buffers do. */
-const CONNECTIONS_FRACTION = 1 / 6;
+/**
+ * What is set aside for connections. Their number follows the memory limit up to 2 GiB, and an idle
+ * one takes about 16 KiB.
+ */
+const CONNECTIONS = { fraction: 1 / 16, maxBytes: 128 * MIB };
 
 /** The fractions of the limit that the memory pool guarantees to some classes of tasks. */
 const WORK_CLASS_SHARES: readonly { workClass: WorkClass; service: Target; fraction: number }[] = [
@@ -80,8 +83,7 @@ interface BufferShare {
 }
 
 const BUFFERS: readonly BufferShare[] = [
-  { flag: "server.max-request-memory", services: ["distributor", "query-frontend"], weight: 3 },
-  { flag: "server.max-response-memory", services: ["query-frontend"], weight: 1 },
+  { flag: "server.max-request-memory", services: ["distributor", "query-frontend"], weight: 5 },
   { flag: "distributor.arrivals-memory", services: ["distributor"], weight: 0.5, minBytes: () => 16 * MIB },
   { flag: "distributor.mirror.max-in-flight-bytes", services: ["distributor"], weight: 0.5 },
   {
@@ -163,9 +165,7 @@ export function planBudget(
   const code = IDLE_SHARE * (BASE_BYTES + threadCount * THREAD_BYTES);
   const distributableBytes = limits.memoryBytes * THRESHOLDS.reserve - code;
   const buffers = BUFFERS.filter(({ services }) => services.some(runs));
-  const connectionsFlag = "server.max-connection-memory";
-  const connectionBytes = Math.min(wholeMib(dataBytes * CONNECTIONS_FRACTION), settings.get(connectionsFlag));
-  choose(connectionsFlag, connectionBytes);
+  const connectionBytes = Math.min(limits.memoryBytes * CONNECTIONS.fraction, CONNECTIONS.maxBytes);
   const bytesPerWeight =
     Math.max(MIN_DATA_BYTES, distributableBytes - connectionBytes) /
     buffers.reduce((sum, { weight }) => sum + weight, WORK_WEIGHT);
@@ -174,7 +174,7 @@ export function planBudget(
       flag,
       Math.min(Math.max(wholeMib(bytesPerWeight * weight), minBytes?.(given) ?? 0), settings.get(flag)),
     );
-  const bufferBytes = [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
+  const bufferBytes = [...sizes.values()].reduce((sum, bytes) => sum + bytes, connectionBytes);
   const portions = { margin, code, buffers: bufferBytes, work: distributableBytes - bufferBytes };
   const isDerived = ![...givenFlags].some(
     (flag) => sizes.has(flag) || threads.has(flag) || flag === "segment-writer.max-segment-bytes",

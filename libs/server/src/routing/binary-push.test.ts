@@ -42,28 +42,12 @@ const push = (value: string): Uint8Array<ArrayBuffer> =>
 
 const CLIENT = { "x-scope-orgid": "acme", "content-type": "application/proto" };
 
-interface RawResponse {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: string;
-}
-
-/**
- * A header whose only purpose is to force a call through Fastify and Connect instead of the direct
- * route.
- */
-const VIA_FASTIFY = { "content-encoding": "identity" };
-
-async function responseOf(
+function responseOf(
   server: RunningServer,
   body: Uint8Array<ArrayBuffer>,
   headers: Readonly<Record<string, string>>,
-): Promise<RawResponse> {
-  const response = await fetch(server.baseUrl + PUSH, { method: "POST", headers, body });
-  const kept = [...response.headers].filter(
-    ([name]) => !["date", "keep-alive", "connection", "content-length"].includes(name),
-  );
-  return { status: response.status, headers: Object.fromEntries(kept), body: await response.text() };
+): Promise<Response> {
+  return fetch(server.baseUrl + PUSH, { method: "POST", headers, body });
 }
 
 describe("a binary push", () => {
@@ -94,40 +78,28 @@ describe("a binary push", () => {
       headers: { ...CLIENT, "connect-timeout-ms": "soon" },
       status: 400,
     },
-  ])(
-    "$name, with the same response from the direct route as via Fastify",
-    async ({ body, headers, status }) => {
-      await using server = await startServer({ services });
-      const direct = await responseOf(server, body, headers);
-      const viaFastify = await responseOf(server, body, { ...headers, ...VIA_FASTIFY });
-      expect({ ...direct, body: shapeOf(direct) }).toEqual({ ...viaFastify, body: shapeOf(viaFastify) });
-      expect(direct.status).toBe(status);
-    },
-  );
-
-  it("is counted as a request on either route", async () => {
+  ])("$name", async ({ body, headers, status }) => {
     await using server = await startServer({ services });
-    for (const headers of [CLIENT, { ...CLIENT, ...VIA_FASTIFY }]) {
-      await responseOf(server, push("fine"), headers);
-      await responseOf(server, push("bad"), headers);
-    }
+    const response = await responseOf(server, body, headers);
+    expect(response.status).toBe(status);
+    expect(await response.text()).not.toContain("secret");
+  });
+
+  it("passes on the headers of its handler and of its error", async () => {
+    await using server = await startServer({ services });
+    const { headers } = await responseOf(server, push("later"), CLIENT);
+    expect(Object.fromEntries(headers)).toMatchObject({ "x-tenant": "acme", "retry-after": "2" });
+  });
+
+  it("is counted as a request", async () => {
+    await using server = await startServer({ services });
+    for (const value of ["fine", "bad"]) await (await responseOf(server, push(value), CLIENT)).text();
     const { body: text } = await server.registry.expose();
     const count = (status: number): RegExp =>
       new RegExp(
-        `request_duration_seconds_count\\{[^}]*route="push_v1_pusherservice_push",status_code="${status}"[^}]*\\} 2`,
+        `request_duration_seconds_count\\{[^}]*route="push_v1_pusherservice_push",status_code="${status}"[^}]*\\} 1`,
       );
     expect(text).toMatch(count(200));
     expect(text).toMatch(count(400));
   });
 });
-
-/**
- * Reduces a response to the parts that the tests compare: the body of a successful call, or the
- * error code and message of a failed call. We ignore error messages about the request body, because
- * their wording differs between Connect and the direct route.
- */
-function shapeOf({ status, body }: RawResponse): unknown {
-  if (status === 200) return body;
-  const { code, message } = JSON.parse(body) as { code: string; message: string };
-  return { code, message: message.startsWith("message ") ? "" : message };
-}

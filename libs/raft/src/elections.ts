@@ -1,7 +1,7 @@
 import { membersOf } from "./membership.ts";
 import type { PreVote, PreVoteResponse, Vote, VoteResponse } from "./message.ts";
 import { voteOutcome } from "./quorum.ts";
-import { becomeFollower, enterTerm, resetElectionTimer, type RaftState } from "./raft-state.ts";
+import { becomeFollower, enterTerm, failReads, resetElectionTimer, type RaftState } from "./raft-state.ts";
 import { becomeLeader } from "./leader.ts";
 
 /**
@@ -14,6 +14,7 @@ import { becomeLeader } from "./leader.ts";
  * win an election avoids starting a new term, which would disrupt the group.
  */
 export function startPreVote(raft: RaftState): void {
+  failReads(raft);
   raft.role = "pre-candidate";
   raft.leader = undefined;
   resetElectionTimer(raft);
@@ -39,6 +40,7 @@ export function startPreVote(raft: RaftState): void {
  */
 export function startElection(raft: RaftState, isTransfer: boolean): void {
   enterTerm(raft, raft.term + 1);
+  failReads(raft);
   raft.role = "candidate";
   raft.leader = undefined;
   raft.vote = raft.id;

@@ -31,7 +31,13 @@ import {
   type RaftDeps,
   type RaftStart,
 } from "./raft-state.ts";
-import { startRead, stepReadIndex, stepReadIndexResponse, type ReadRejection } from "./reads.ts";
+import {
+  startRead,
+  stepReadIndex,
+  stepReadIndexResponse,
+  tickForwardedReads,
+  type ReadRejection,
+} from "./reads.ts";
 import { hasReady, statusOf, takeReady, type RaftStatus, type Ready } from "./ready.ts";
 import { startTransfer, stepTimeoutNow, type TransferRejection } from "./transfer.ts";
 
@@ -96,6 +102,7 @@ export class RaftCore {
     if (raft.role === "leader") tickLeader(raft);
     else if (++raft.electionElapsedTicks >= raft.electionTimeoutTicks && raft.isPromotable)
       startPreVote(raft);
+    tickForwardedReads(raft);
   }
 
   /** Starts an election now, as if the election timeout had passed. */
@@ -143,8 +150,8 @@ export class RaftCore {
 
   /**
    * Starts a linearizable read (Raft thesis §6.4). The result is delivered in a later
-   * {@link Ready}. A follower forwards the read to the leader, and gets no result at all if the
-   * request or the response is dropped.
+   * {@link Ready}. A follower forwards the read to the leader, and fails it if the leader has not
+   * responded after about two election timeouts.
    *
    * @param readId - an ID that this process has never used before. A retry also needs a new ID.
    */

@@ -140,6 +140,11 @@ export class RaftState {
    */
   progress = new Map<NodeId, Progress>();
   readonly reads = new ReadQueue();
+  /**
+   * The reads that wait for a response from the leader, by ID, with the tick at which each started.
+   * The map is empty unless this node follows a leader.
+   */
+  readonly forwardedReads = new Map<number, number>();
   transferTarget: NodeId | undefined;
   /** The number of ticks since the leadership transfer to `transferTarget` started. */
   transferElapsedTicks = 0;
@@ -284,6 +289,8 @@ export function failReads(raft: RaftState): void {
   for (const origin of raft.reads.clear()) {
     if (origin.node === raft.id) raft.failedReads.push(origin.readId);
   }
+  for (const readId of raft.forwardedReads.keys()) raft.failedReads.push(readId);
+  raft.forwardedReads.clear();
 }
 
 /** Creates an entry in the current term and appends it to the local log. */

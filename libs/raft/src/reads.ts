@@ -1,3 +1,4 @@
+import type { NodeId } from "./entry.ts";
 import type { ReadIndex, ReadIndexResponse } from "./message.ts";
 import { isQuorum } from "./quorum.ts";
 import type { RaftState } from "./raft-state.ts";
@@ -9,6 +10,9 @@ import { sendHeartbeats } from "./replication.ts";
  * started. It does not add an entry to the log (Raft §8, thesis §6.4).
  */
 
+/** A follower gives up on a read once it has asked the leader this many times in vain. */
+const MAX_READ_REQUESTS = 4;
+
 export type ReadRejection = "no-leader" | "too-many-reads";
 
 /**
@@ -17,18 +21,35 @@ export type ReadRejection = "no-leader" | "too-many-reads";
  */
 export function startRead(raft: RaftState, readId: number): ReadRejection | undefined {
   if (raft.leader === undefined) return "no-leader";
-  const { bootId } = raft.deps;
   if (raft.role === "leader") {
+    const { bootId } = raft.deps;
     return queueRead(raft, { node: raft.id, bootId, readId }) ? undefined : "too-many-reads";
   }
-  const { id: from, leader: to, term } = raft;
-  raft.immediate.push({ type: "read-index", from, to, term, readId, bootId });
+  raft.forwardedReads.set(readId, raft.ticks);
+  askLeader(raft, raft.leader, readId);
   return undefined;
 }
 
 /**
+ * Asks the leader again about each read that it has not answered for half an election timeout,
+ * since the request or the response may be lost. The read keeps its ID: all its requests are sent
+ * after it started, so the response to any of them is recent enough.
+ */
+export function tickForwardedReads(raft: RaftState): void {
+  if (raft.leader === undefined) return;
+  const periodTicks = Math.ceil(raft.settings.electionTicks / 2);
+  for (const [readId, startTick] of raft.forwardedReads) {
+    const elapsedTicks = raft.ticks - startTick;
+    if (elapsedTicks >= MAX_READ_REQUESTS * periodTicks) {
+      raft.forwardedReads.delete(readId);
+      raft.failedReads.push(readId);
+    } else if (elapsedTicks % periodTicks === 0) askLeader(raft, raft.leader, readId);
+  }
+}
+
+/**
  * Handles a read request forwarded by a follower. If the read queue is full, we drop the request
- * like a lost message. The follower's client then times out, and tries again.
+ * like a lost message. The follower then asks again.
  */
 export function stepReadIndex(raft: RaftState, { from, bootId, readId }: ReadIndex): void {
   if (raft.role === "leader") queueRead(raft, { node: from, bootId, readId });
@@ -36,10 +57,11 @@ export function stepReadIndex(raft: RaftState, { from, bootId, readId }: ReadInd
 
 /**
  * Handles the leader's response to a forwarded read. If the read was started before this node last
- * restarted, the response is ignored.
+ * restarted, or is no longer waiting, the response is ignored.
  */
 export function stepReadIndexResponse(raft: RaftState, response: ReadIndexResponse): void {
   if (response.bootId !== raft.deps.bootId) return;
+  if (!raft.forwardedReads.delete(response.readId)) return;
   const origin = { node: raft.id, bootId: response.bootId, readId: response.readId };
   raft.confirmedReads.push({ origin, index: response.index });
 }
@@ -71,6 +93,11 @@ export function confirmReads(raft: RaftState): void {
     }
   }
   askQuorum(raft);
+}
+
+function askLeader(raft: RaftState, to: NodeId, readId: number): void {
+  const { id: from, term } = raft;
+  raft.immediate.push({ type: "read-index", from, to, term, readId, bootId: raft.deps.bootId });
 }
 
 function queueRead(raft: RaftState, origin: ReadOrigin): boolean {

@@ -330,7 +330,7 @@ export class RaftNode<Result> {
     }
     if (ready.committed) this.#applier.advanceTo(ready.committed.to);
     for (const { origin, index } of ready.reads) this.#confirmRead(origin.readId, index);
-    for (const readId of ready.failedReads) this.#endRead(readId, "the leader changed");
+    for (const readId of ready.failedReads) this.#endRead(readId, "the leader changed or is silent");
     for (const alarm of ready.alarms) this.#deps.events.onAlarm(alarm);
     this.#pipeline.add(ready.seq, ready.write);
   }

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, shorten } from "@hearth/errors";
-import { scaledLimit, RecentMap } from "@hearth/runtime";
+import { scaledLimit, ByteCache } from "@hearth/runtime";
 import { RE2JS, RE2JSException } from "re2js";
 import { MatcherBudget } from "./matcher-budget.ts";
 import { PatternMachine, type MatchWork } from "./pattern-machine.ts";
@@ -39,7 +39,7 @@ interface CompiledPattern {
   readonly sizeBytes: number;
 }
 
-let cache: RecentMap<string, CompiledPattern> | undefined;
+let cache: ByteCache<CompiledPattern> | undefined;
 
 /**
  * Compiles a regular expression into a predicate. Recently used patterns are cached.
@@ -79,7 +79,7 @@ export function compileEngine(pattern: string): RE2JS {
 
 function cachedPattern(pattern: string, budget: MatcherBudget, isSearch: boolean): PatternPredicate {
   budget.addPattern(pattern);
-  cache ??= new RecentMap(scaledLimit(CACHE_BYTES));
+  cache ??= new ByteCache(scaledLimit(CACHE_BYTES));
   // A search ("s") and a match of the whole text ("m") compile differently.
   const key = (isSearch ? "s" : "m") + pattern;
   let compiled = cache.get(key);

@@ -67,7 +67,7 @@ const ingestion = {
     yaml: "limits.max_active_series_per_tenant",
     default: 0,
     min: 0,
-    doc: "Maximum number of series of a tenant that received profiles in the last 10 to 20 minutes, counted by each distributor separately. Above the limit, new series are rejected and known ones are still accepted. 0: no limit.",
+    doc: "Maximum number of series of a tenant that received profiles in the last 10 minutes, counted by each distributor separately. Above the limit, new series are rejected and known ones are still accepted. 0: no limit.",
   }),
   pushMaxConcurrency: setting.int({
     flag: "distributor.push.max-concurrency",
@@ -170,14 +170,14 @@ const validation = {
     yaml: "limits.max_label_names_per_tenant",
     default: 1000,
     min: 0,
-    doc: "Maximum number of distinct label names that a tenant sent in the last 10 to 20 minutes, counted by each distributor separately. Above the limit, series with new names are rejected and others are still accepted. 0: no limit.",
+    doc: "Maximum number of distinct label names that a tenant sent in the last 10 minutes, counted by each distributor separately. Above the limit, series with new names are rejected and others are still accepted. 0: no limit.",
   }),
   maxProfileTypesPerTenant: setting.int({
     flag: "validation.max-profile-types-per-tenant",
     yaml: "limits.max_profile_types_per_tenant",
     default: 1000,
     min: 0,
-    doc: "Maximum number of distinct profile types that a tenant sent in the last 10 to 20 minutes, counted by each distributor separately. Above the limit, profiles with new types are rejected and others are still accepted. 0: no limit.",
+    doc: "Maximum number of distinct profile types that a tenant sent in the last 10 minutes, counted by each distributor separately. Above the limit, profiles with new types are rejected and others are still accepted. 0: no limit.",
   }),
   maxIndexBytesPerTenant: setting.sizeBytes({
     flag: "validation.max-index-bytes-per-tenant",

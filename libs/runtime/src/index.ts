@@ -12,7 +12,7 @@ export { makeFolders } from "./make-folders.ts";
 export { KeyedSemaphore, Semaphore } from "./semaphore.ts";
 export { seededRandom, systemRandom, type Random } from "./random.ts";
 export { RateLimit, TokenBucket, TokenBuckets } from "./rate-limit.ts";
-export { RecentMap } from "./recent-map.ts";
+export { ByteCache } from "./byte-cache.ts";
 export { TaskGroup } from "./task-group.ts";
 export { atOnce, yieldToEventLoop, noteAccepted, type Stepwise, TimeSlicer } from "./time-slicer.ts";
 export { UlidFactory, base32Value, isUlid, ulidFrom, ulidTimeMs } from "./ulid.ts";

@@ -4,7 +4,7 @@
  * guess once per service, and give the result to every analysis.
  */
 import type { Application } from "@hearth/analysis";
-import { type Clock, RecentMap, scaledLimit } from "@hearth/runtime";
+import { type Clock, ByteCache, scaledLimit } from "@hearth/runtime";
 
 const CACHE_BYTES = 8 * 2 ** 20;
 const ENTRY_BYTES = 200;
@@ -21,7 +21,7 @@ interface Entry {
 
 /** Remembers the application of each service. */
 export class ApplicationCache {
-  readonly #tenants = new RecentMap<string, Map<string, Entry>>(scaledLimit(CACHE_BYTES));
+  readonly #tenants = new ByteCache<Map<string, Entry>>(scaledLimit(CACHE_BYTES));
   readonly #clock: Clock;
 
   constructor(clock: Clock) {

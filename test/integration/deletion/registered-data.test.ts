@@ -132,6 +132,6 @@ describe("deletion knows", () => {
 });
 
 function keepsData(source: string): boolean {
-  if (/new (?:RecentMap|LRUCache|TokenBuckets)\b/u.test(source)) return true;
+  if (/new (?:ByteCache|LRUCache|TokenBuckets)\b/u.test(source)) return true;
   return /#\w+ = new Map<string,/u.test(source) && /\btenant/iu.test(source);
 }

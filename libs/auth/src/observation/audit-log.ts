@@ -1,5 +1,5 @@
 import { shorten } from "@hearth/errors";
-import { type Clock, RecentMap, TokenBucket } from "@hearth/runtime";
+import { type Clock, ByteCache, TokenBucket } from "@hearth/runtime";
 import type { LogFields, Logger } from "@hearth/telemetry";
 import { type Caller, type Identity, identityName, type RequiredRole } from "@hearth/tenancy";
 
@@ -37,7 +37,7 @@ export function isAudited(role: RequiredRole): boolean {
 export class AuditLog {
   readonly #logger: Logger;
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #rateLimits = new RecentMap<string, LineLimit>(RATE_LIMITS_BYTES);
+  readonly #rateLimits = new ByteCache<LineLimit>(RATE_LIMITS_BYTES);
 
   constructor(logger: Logger, clock: Pick<Clock, "monotonicMs">) {
     this.#logger = logger;

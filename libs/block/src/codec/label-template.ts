@@ -5,7 +5,7 @@
  */
 import { DataLossError } from "@hearth/errors";
 import type { Label, Labels } from "@hearth/labels";
-import { RecentMap } from "@hearth/runtime";
+import { ByteCache } from "@hearth/runtime";
 
 import type { DatasetMeta } from "../block-meta.ts";
 import { namesProblem } from "../indexed-labels.ts";
@@ -18,7 +18,7 @@ export interface LabelTemplate {
 }
 
 /** The same few templates recur in nearly all blocks, so we parse each only once. */
-const parsed = new RecentMap<string, LabelTemplate>(2 * 2 ** 20);
+const parsed = new ByteCache<LabelTemplate>(2 * 2 ** 20);
 /** The estimated memory of a parsed template and its text, per character of the text. */
 const BYTES_PER_CHARACTER = 8;
 

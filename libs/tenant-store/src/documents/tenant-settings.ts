@@ -1,6 +1,6 @@
 import { AlreadyExistsError, ResourceExhaustedError } from "@hearth/errors";
 import { briefQuote, compareBytes } from "@hearth/labels";
-import { scaledLimit, RecentMap, untilAborted, withTimeLimit } from "@hearth/runtime";
+import { scaledLimit, ByteCache, untilAborted, withTimeLimit } from "@hearth/runtime";
 import * as z from "zod";
 
 import { VersionedDocument, type TenantStoreDeps } from "./versioned-document.ts";
@@ -26,7 +26,7 @@ interface CachedSettings {
 export class TenantSettings {
   readonly #deps: TenantStoreDeps;
   readonly #document: VersionedDocument<TenantSetting>;
-  readonly #cache = new RecentMap<string, CachedSettings>(scaledLimit(CACHE_BYTES));
+  readonly #cache = new ByteCache<CachedSettings>(scaledLimit(CACHE_BYTES));
   readonly #refreshes = new Map<string, Promise<readonly TenantSetting[]>>();
 
   constructor(deps: TenantStoreDeps) {

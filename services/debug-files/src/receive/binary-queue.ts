@@ -1,6 +1,6 @@
 import type { LimitsSource } from "@hearth/limits";
 import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
-import { scaledLimit, FairQueue, ResourcePool, RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
+import { scaledLimit, FairQueue, ResourcePool, ByteCache, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { usePrecisionMs, type DebugInfoStore } from "@hearth/tenant-store/debug-files";
 import type { DebugInfoMetrics } from "./metrics.ts";
@@ -28,7 +28,7 @@ export abstract class BinaryQueue implements AsyncDisposable {
   protected readonly deps: BinaryQueueDeps;
   readonly #tasks: TaskGroup;
   /** The monotonic time at which each binary's cooldown began. */
-  readonly #seenMs = new RecentMap<string, number>(scaledLimit(SEEN_BYTES));
+  readonly #seenMs = new ByteCache<number>(scaledLimit(SEEN_BYTES));
   readonly #queue = new FairQueue<{ readonly fairnessKey: string; readonly buildId: string }>();
   readonly #waiting = new ResourcePool({ maxPerKey: MAX_WAITING_PER_TENANT });
   #freeTaskCount: number;

@@ -13,7 +13,7 @@ import { defaultIndexQuotaBytes, INDEX_BYTES } from "@hearth/block";
 import { ThrottledError } from "@hearth/errors";
 import type { TenantLimits } from "@hearth/limits";
 import { type GetIndexUsageResponse, NamesState } from "@hearth/proto/hearth/metastore/v1";
-import { scaledLimit, type Clock, deadline, RecentMap } from "@hearth/runtime";
+import { scaledLimit, type Clock, deadline, ByteCache } from "@hearth/runtime";
 import type { PreparedBatch } from "../prepare/batch.ts";
 
 type Names = Pick<PreparedBatch, "serviceName" | "profileTypes">;
@@ -65,8 +65,8 @@ const SETTING = "-validation.max-index-bytes-per-tenant";
 export class IndexQuota {
   readonly #clock: Clock;
   readonly #fetch: FetchIndexUsage | undefined;
-  readonly #names = new RecentMap<string, "admitted" | "overgrown">(scaledLimit(NAMES_BYTES));
-  readonly #tenants = new RecentMap<string, Usage>(scaledLimit(TENANTS_BYTES));
+  readonly #names = new ByteCache<"admitted" | "overgrown">(scaledLimit(NAMES_BYTES));
+  readonly #tenants = new ByteCache<Usage>(scaledLimit(TENANTS_BYTES));
   #pausedUntilMs = -Infinity;
 
   constructor(deps: { clock: Clock; fetchIndexUsage?: FetchIndexUsage | undefined }) {

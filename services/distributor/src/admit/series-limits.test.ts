@@ -53,7 +53,7 @@ describe("ActiveItems", () => {
     expect(active.admit("acme", 1, () => ["4"])).toBeDefined();
   });
 
-  it("counts items of the last 10 minutes and none older than 20, and admits a profile completely or not at all", () => {
+  it("counts items of the last 10 minutes, and admits a profile completely or not at all", () => {
     const anyProfile = fc.record({
       series: fc.array(fc.constantFrom("a", "b", "c", "d", "e", "f", "g"), { maxLength: 4 }),
       waitMs: fc.constantFrom(0, MINUTE_MS, 5 * MINUTE_MS, 10 * MINUTE_MS, 20 * MINUTE_MS),
@@ -66,19 +66,9 @@ describe("ActiveItems", () => {
         for (const { series, waitMs } of profiles) {
           clock.jump(waitMs);
           const nowMs = clock.monotonicMs();
-          const known = (isKnown: (ageMs: number) => boolean): string[] =>
-            [...seenMs.keys()].filter((each) => isKnown(nowMs - seenMs.get(each)!));
-          const least = known((ageMs) => ageMs <= 10 * MINUTE_MS);
-          const most = known((ageMs) => ageMs < 20 * MINUTE_MS);
-          const mustPass =
-            series.every((each) => least.includes(each)) || new Set([...most, ...series]).size <= limit;
-          const mustFail =
-            series.some((each) => !most.includes(each)) && new Set([...least, ...series]).size > limit;
+          const known = [...seenMs].flatMap(([each, atMs]) => (nowMs - atMs <= 10 * MINUTE_MS ? each : []));
           const isRejected = active.admit("acme", limit, () => series) !== undefined;
-          expect({ isRejected: mustPass && isRejected, isAdmitted: mustFail && !isRejected }).toEqual({
-            isRejected: false,
-            isAdmitted: false,
-          });
+          expect(isRejected).toBe(new Set([...known, ...series]).size > limit);
           for (const each of isRejected ? [] : series) seenMs.set(each, nowMs);
         }
       }),

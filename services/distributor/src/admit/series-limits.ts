@@ -1,7 +1,7 @@
 import { ThrottledError } from "@hearth/errors";
 import type { TenantLimits } from "@hearth/limits";
 import { readColumnsHeader } from "@hearth/profile";
-import { RecentMap, scaledLimit, type Clock } from "@hearth/runtime";
+import { ByteCache, scaledLimit, type Clock } from "@hearth/runtime";
 import type { PreparedBatch } from "../prepare/batch.ts";
 
 /** How long a client should wait before retrying a push that {@link SeriesLimits} rejected. */
@@ -79,14 +79,11 @@ const tooManyProfileTypes = tooMany({
   advice: "move variable parts of names into labels",
 });
 
-/**
- * How long an item stays active after it was last pushed. Expiry is approximate, so an item may
- * stay active for up to twice this time.
- */
+/** How long an item stays active after it was last pushed. */
 const ACTIVE_MS = 10 * 60_000;
-/** The memory for tracking up to 100,000 tenants. It excludes their items, which `limit` bounds. */
+/** The memory for tracking about 30,000 tenants. It excludes their items, which `limit` bounds. */
 const TENANTS_BYTES = 64 * 2 ** 20;
-const TENANT_BYTES = 500;
+const TENANT_BYTES = 2100;
 
 /** Creates the error to return when new items would put a tenant over its limit. */
 export type LimitErrorFactory = (counts: {
@@ -104,7 +101,7 @@ export type LimitErrorFactory = (counts: {
 export class ActiveItems {
   readonly #clock: Clock;
   readonly #limitError: LimitErrorFactory;
-  readonly #tenants = new RecentMap<string, RecentMap<string, true>>(scaledLimit(TENANTS_BYTES));
+  readonly #tenants = new ByteCache<ByteCache<true>>(scaledLimit(TENANTS_BYTES));
 
   constructor(deps: { clock: Clock; limitError: LimitErrorFactory }) {
     this.#clock = deps.clock;
@@ -135,7 +132,7 @@ export class ActiveItems {
     }
     const nowMs = this.#clock.monotonicMs();
     this.#tenants.expire(nowMs, ACTIVE_MS);
-    const active = this.#tenants.peek(tenant) ?? new RecentMap<string, true>(Infinity);
+    const active = this.#tenants.peek(tenant) ?? new ByteCache<true>(Infinity);
     active.expire(nowMs, ACTIVE_MS);
     const distinct = new Set(items());
     let newCount = 0;

@@ -5,7 +5,7 @@ import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { PusherService } from "@hearth/proto/push/v1";
 import { implement, methodPath, type ServiceRegistration } from "@hearth/rpc";
-import { RecentMap, type Clock, type Random } from "@hearth/runtime";
+import { ByteCache, type Clock, type Random } from "@hearth/runtime";
 import { callerOf, type RequestFailure, type RequestObserver } from "@hearth/server";
 import type { TenantDeletions } from "@hearth/tenant-store";
 import type { DistributorMetrics } from "../metrics.ts";
@@ -41,11 +41,11 @@ export function reportOf(request: IncomingMessage | undefined): ArrivalReport {
  */
 export class ArrivalRecorder {
   readonly #deps: ArrivalRecorderDeps;
-  readonly #logs: RecentMap<string, ArrivalLog>;
+  readonly #logs: ByteCache<ArrivalLog>;
 
   constructor(memoryBytes: number, deps: ArrivalRecorderDeps) {
     this.#deps = deps;
-    this.#logs = new RecentMap(memoryBytes);
+    this.#logs = new ByteCache(memoryBytes);
   }
 
   readonly observer: RequestObserver = (request, path) => {

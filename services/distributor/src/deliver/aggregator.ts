@@ -2,7 +2,7 @@ import { DomainError, InternalError } from "@hearth/errors";
 import { SESSION_LABEL, sortLabels, type Label } from "@hearth/labels";
 import type { TenantLimits } from "@hearth/limits";
 import { readColumnsHeader, seriesKey } from "@hearth/profile";
-import { deadline, RecentMap, scaledLimit, TaskGroup, type Clock } from "@hearth/runtime";
+import { deadline, ByteCache, scaledLimit, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { DistributorMetrics } from "../metrics.ts";
 import type { Batch, StoreOutcome } from "../prepare/batch.ts";
@@ -226,7 +226,7 @@ const SERIES_KEYS_BYTES = 64 * 2 ** 20;
  * series are not needlessly delayed by the aggregation period.
  */
 export class SeriesFrequency {
-  readonly #lastArrivalMs = new RecentMap<string, number>(scaledLimit(SERIES_KEYS_BYTES));
+  readonly #lastArrivalMs = new ByteCache<number>(scaledLimit(SERIES_KEYS_BYTES));
   #longestPeriodMs = 0;
 
   /**
@@ -247,7 +247,7 @@ export class SeriesFrequency {
  * `MEMORY_BYTES`. Client retries are expected to arrive within this window.
  */
 const REMEMBERED_MS = 5 * 60_000;
-/** This holds about 70,000 profiles. */
+/** This holds about 65,000 profiles. */
 const MEMORY_BYTES = 32 * 2 ** 20;
 const ENTRY_BYTES = 200;
 
@@ -274,7 +274,7 @@ interface Entry extends Attempt {
  * failed, we forget the attempt and treat the retry as a new profile.
  */
 class RecentProfiles {
-  readonly #entries = new RecentMap<string, Entry>(scaledLimit(MEMORY_BYTES));
+  readonly #entries = new ByteCache<Entry>(scaledLimit(MEMORY_BYTES));
 
   /**
    * Looks up the previous attempt to store a profile, and returns one of the following:

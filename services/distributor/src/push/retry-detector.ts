@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { saltProfileIds, profileIdsIn } from "@hearth/profile";
-import { scaledLimit, RecentMap, type Clock, type Random } from "@hearth/runtime";
+import { scaledLimit, ByteCache, type Clock, type Random } from "@hearth/runtime";
 import { uploadIdOf, type PushedProfile } from "../prepare/pprof/prepare-input.ts";
 import type { PushHistory } from "../arrivals/report.ts";
 import type { PreparedBatch } from "../prepare/batch.ts";
@@ -24,9 +24,9 @@ import type { PreparedBatch } from "../prepare/batch.ts";
 
 /** Requests are remembered for at least this long. Client retries should arrive sooner. */
 const REMEMBERED_MS = 5 * 60_000;
-/** The memory for `RetryDetector.#uploads`, which holds up to 50,000 requests. */
+/** The memory for `RetryDetector.#uploads`, which holds up to 48,000 requests. */
 const UPLOADS_BYTES = 12 * 2 ** 20;
-/** The memory for `RetryDetector.#failed`, which holds about 10,000 failed requests. */
+/** The memory for `RetryDetector.#failed`, which holds about 9,000 failed requests. */
 const FAILED_BYTES = 3 * 2 ** 20;
 /** The approximate memory of a timestamp and of an `Attempt`. */
 const VALUE_BYTES = { nanos: 24, attempt: 112 };
@@ -78,12 +78,12 @@ export class RetryDetector {
   readonly #clock: Pick<Clock, "monotonicMs" | "nowNanos">;
   readonly #random: Random;
   /** The failed requests that have not been retried yet, keyed by content hash. */
-  readonly #failed = new RecentMap<string, Attempt[]>(FAILED_BYTES);
+  readonly #failed = new ByteCache<Attempt[]>(FAILED_BYTES);
   /**
    * The time at which each request was first received, keyed by the request's content hash. A
    * request is recorded only if all of its profiles have client-assigned IDs.
    */
-  readonly #uploads = new RecentMap<string, bigint>(scaledLimit(UPLOADS_BYTES));
+  readonly #uploads = new ByteCache<bigint>(scaledLimit(UPLOADS_BYTES));
   /** The time at which each recording in flight was received, keyed by content hash. */
   readonly #recordings = new Map<string, bigint>();
 

@@ -7,7 +7,7 @@ import {
   backoffMs,
   type Clock,
   KeyedSemaphore,
-  RecentMap,
+  ByteCache,
   throwIfAborted,
 } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -72,10 +72,10 @@ const INCOMPLETE_LIFETIME = { minBackoffMs: 60_000, maxBackoffMs: 30 * 60_000 };
  */
 export class CheckRunner implements AsyncDisposable {
   readonly #deps: CheckRunnerDeps;
-  readonly #results = new RecentMap<string, readonly CheckResult[]>(
+  readonly #results = new ByteCache<readonly CheckResult[]>(
     Math.max(scaledLimit(MEMORY_BYTES), 3 * SCOPE_BYTES),
   );
-  readonly #failuresMs = new RecentMap<string, number>(FAILURE_BYTES);
+  readonly #failuresMs = new ByteCache<number>(FAILURE_BYTES);
   readonly #running = new Map<string, Promise<CheckResult>>();
   readonly #slots = new KeyedSemaphore({ perKey: CHECKS_PER_TENANT, total: CHECKS_PER_PROCESS });
   readonly #stop = new AbortController();

@@ -6,7 +6,7 @@ import {
   type QueryMetadataResponse,
   QueryMetadataResponseSchema,
 } from "@hearth/proto/hearth/metastore/v1";
-import { type Stepwise, RecentMap } from "@hearth/runtime";
+import { type Stepwise, ByteCache } from "@hearth/runtime";
 import type { MatchingBlock } from "../state/metadata-query.ts";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { Partition } from "../block-index/partition.ts";
@@ -46,7 +46,7 @@ export function* blocksResponse(
  * same process may compare them by identity.
  */
 export class WireBlocks {
-  readonly #kept: RecentMap<string, WireBlockMeta>;
+  readonly #kept: ByteCache<WireBlockMeta>;
   /**
    * Assigns each partition object a unique number for use in cache keys. Restoring or rebuilding a
    * partition changes its row numbers, which makes its cache entries stale. However, both
@@ -57,7 +57,7 @@ export class WireBlocks {
   #partitionCount = 0;
 
   constructor(budgetBytes: number) {
-    this.#kept = new RecentMap(budgetBytes);
+    this.#kept = new ByteCache(budgetBytes);
   }
 
   of(block: MatchingBlock): WireBlockMeta {

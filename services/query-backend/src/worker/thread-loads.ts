@@ -4,7 +4,7 @@
  * compile its code. So small queries stay on one warm thread, a repeated query returns to its
  * cache, and only enough work starts another thread. Work is measured in stored bytes to decode.
  */
-import { RecentMap } from "@hearth/runtime";
+import { ByteCache } from "@hearth/runtime";
 
 /** Starting a thread and running cold code take about as long as decoding this much. */
 const START_COST_BYTES = 32 * 2 ** 20;
@@ -45,7 +45,7 @@ export class ThreadLoads {
   readonly #startCostBytes: number;
   readonly #nowMs: () => number;
   readonly #threads = new Map<number, Thread>();
-  readonly #readers = new RecentMap<string, readonly Thread[]>(READERS_BYTES);
+  readonly #readers = new ByteCache<readonly Thread[]>(READERS_BYTES);
 
   constructor(maxThreads: number, nowMs: () => number, startCostBytes = START_COST_BYTES) {
     this.#startCostBytes = startCostBytes;

@@ -1,7 +1,7 @@
 import { DataLossError } from "@hearth/errors";
 import { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "@hearth/labels";
 import type { Report } from "@hearth/proto/hearth/query/v1";
-import { type Clock, RecentMap, scaledLimit, TimeSlicer } from "@hearth/runtime";
+import { type Clock, ByteCache, scaledLimit, TimeSlicer } from "@hearth/runtime";
 
 import type { PlannedBlock } from "../plan/planned-blocks.ts";
 import type { Matcher } from "../request/selectors.ts";
@@ -34,7 +34,7 @@ export function uncacheableLabels({ report }: Report): string[] | undefined {
 
 /** Caches the results of label queries separately for each block. */
 export class LabelCache {
-  readonly #queries = new RecentMap<string, CachedLabels>(scaledLimit(CACHE_BYTES));
+  readonly #queries = new ByteCache<CachedLabels>(scaledLimit(CACHE_BYTES));
 
   get(query: LabelQuery, matchers: readonly Matcher[]): CachedLabels {
     const name = query.case === "labelValues" ? [query.value.name] : [];
@@ -56,7 +56,7 @@ type BlockLabels = Uint32Array;
 class CachedLabels {
   readonly #strings: string[] = [];
   readonly #numbers = new Map<string, number>();
-  readonly #byBlock = new RecentMap<string, BlockLabels>(BLOCK_LISTS_BYTES);
+  readonly #byBlock = new ByteCache<BlockLabels>(BLOCK_LISTS_BYTES);
   readonly #onAdded: (stringsBytes: number) => void;
   #stringsBytes = 0;
 

@@ -1,5 +1,5 @@
 import { DataLossError, NotFoundError } from "@hearth/errors";
-import { scaledLimit, type Clock, RecentMap } from "@hearth/runtime";
+import { scaledLimit, type Clock, ByteCache } from "@hearth/runtime";
 
 /** Why part of a block cannot be read: the data is corrupt, or the object is missing. */
 export type Fault = DataLossError | NotFoundError;
@@ -17,7 +17,7 @@ const ERROR_BYTES = 1500;
 /** Briefly remembers which data is corrupt or missing, so that queries don't keep reading it. */
 export class KnownFaults {
   readonly #clock: Clock;
-  readonly #faults = new RecentMap<string, { readonly fault: Fault; readonly untilMs: number }>(
+  readonly #faults = new ByteCache<{ readonly fault: Fault; readonly untilMs: number }>(
     scaledLimit(CACHE_BYTES),
   );
 

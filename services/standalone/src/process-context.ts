@@ -333,7 +333,7 @@ export class ProcessContext {
     this.metastore = metastore;
     if (!this.metastoreHasPeers) return;
     const own = { name: this.settings.metastore.serverId, transport: this.inProcess() };
-    this.#metastoreGroup = new MetastoreGroup(own, metastore, this.clock);
+    this.#metastoreGroup = new MetastoreGroup(own, metastore);
     this.resources.use(this.#metastoreGroup);
   }
 

@@ -53,7 +53,7 @@ export interface SegmentWriterMember {
   readonly id: string;
   readonly address: string;
   readonly client: Client<typeof SegmentWriterService>;
-  /** Returns whether the writer is healthy and its circuit breaker currently allows calls. */
+  /** Returns whether the writer is passing its health checks. */
   readonly isAvailable: () => boolean;
 }
 
@@ -63,6 +63,6 @@ export function segmentWriterMembers(pool: ServicePool): SegmentWriterMember[] {
     id: member.address.id,
     address: `${member.address.host}:${member.address.port}`,
     client: segmentWriterClient(member),
-    isAvailable: () => member.isAvailable,
+    isAvailable: () => member.isHealthy,
   }));
 }

@@ -71,7 +71,6 @@ class Group {
     return new Connection(
       { id: host, host, port: 9095 },
       transport as unknown as Transport & AsyncDisposable,
-      systemClock,
     );
   }
 }
@@ -135,17 +134,6 @@ describe("calls to a group with a leader", () => {
     group.behaviors.set("a", new InvalidArgumentError("no"));
     await expect(group.call()).rejects.toThrow(InvalidArgumentError);
     expect(group.asked).toEqual(["a"]);
-  });
-
-  it("do not count responses of followers as failures", async () => {
-    const group = new Group();
-    for (const host of ["a", "b"]) group.behaviors.set(host, leaderIs("c"));
-    for (let n = 0; n < 20; n++) {
-      group.behaviors.set("c", new UnavailableError("restarts"));
-      group.clock.onPause = () => void group.behaviors.set("c", "responds");
-      await group.call();
-    }
-    expect(group.members.slice(0, 2).map((member) => member.isAvailable)).toEqual([true, true]);
   });
 
   it("try other members if one takes too long, and call it last from then on", async () => {

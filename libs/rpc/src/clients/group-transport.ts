@@ -143,7 +143,7 @@ export class GroupTransport implements Transport {
     const { members } = this.#pool;
     const leader = this.#leader !== undefined && members.includes(this.#leader) ? this.#leader : undefined;
     const rank = (member: Connection): number =>
-      member === leader ? 0 : member.isAvailable && !this.#unresponsive.has(member) ? 1 : 2;
+      member === leader ? 0 : member.isHealthy && !this.#unresponsive.has(member) ? 1 : 2;
     return members.toSorted((a, b) => rank(a) - rank(b));
   }
 

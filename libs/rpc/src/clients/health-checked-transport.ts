@@ -9,13 +9,11 @@
  * account for most of the idle load.
  */
 import { createClient, type Transport } from "@connectrpc/connect";
-import { Code, DomainError, UnavailableError } from "@hearth/errors";
+import { Code, DomainError, NotLeaderError, UnavailableError } from "@hearth/errors";
 import { Health } from "@hearth/proto/grpc/health/v1";
 import type { ClosableTransport } from "../undici-transport.ts";
 import { childController, type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-
-import { outcomeOf } from "./connection.ts";
 
 /**
  * How long a process may go without responding before we send it a health check. This must be
@@ -88,7 +86,7 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
       this.#noteResponse();
       return response;
     } catch (error) {
-      if (outcomeOf(error) === "responded") this.#noteResponse();
+      if (isResponse(error)) this.#noteResponse();
       else if (this.isHealthy) this.#state = "suspected";
       throw error;
     } finally {
@@ -138,7 +136,7 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
       this.#noteResponse();
     } catch (error) {
       stop.throwIfAborted();
-      if (outcomeOf(error) === "responded") this.#noteResponse();
+      if (isResponse(error)) this.#noteResponse();
       else if (this.#silentSinceMs === silentSinceMs) this.#noteFailure(error);
     }
   }
@@ -177,4 +175,12 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
       operatorFacts: `address=${this.#address}`,
     });
   }
+}
+
+/** Returns whether a call's error proves that the process is alive. */
+function isResponse(error: unknown): boolean {
+  // A `NotLeaderError` has the code `Unavailable`, but only a working node sends it.
+  if (!(error instanceof DomainError) || error instanceof NotLeaderError) return true;
+  const { code } = error;
+  return code !== Code.Unavailable && code !== Code.Canceled && code !== Code.DeadlineExceeded;
 }

@@ -21,7 +21,7 @@ class Nodes {
   readonly failures = new Map<string, Error>();
   readonly asked: string[] = [];
   readonly closed: string[] = [];
-  readonly group = new MetastoreGroup({ name: OWN, transport: this.connectPeer(OWN) }, this, systemClock);
+  readonly group = new MetastoreGroup({ name: OWN, transport: this.connectPeer(OWN) }, this);
   readonly #transport = new GroupTransport(this.group, { clock: systemClock, random: seededRandom(1) });
 
   connectPeer(name: string): ClosableTransport {

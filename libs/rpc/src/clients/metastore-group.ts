@@ -1,6 +1,5 @@
 import type { Transport } from "@connectrpc/connect";
 import { UnimplementedError } from "@hearth/errors";
-import type { Clock } from "@hearth/runtime";
 
 import type { ClosableTransport } from "../undici-transport.ts";
 import { Connection } from "./connection.ts";
@@ -20,7 +19,6 @@ export interface MetastorePeers {
 export class MetastoreGroup implements AsyncDisposable {
   readonly #own: Connection;
   readonly #metastore: MetastorePeers;
-  readonly #clock: Clock;
   readonly #peers = new Map<string, Connection>();
   /**
    * One promise for each connection that we are closing because its node left the group. The
@@ -28,14 +26,9 @@ export class MetastoreGroup implements AsyncDisposable {
    */
   readonly #closing = new Set<Promise<void>>();
 
-  constructor(
-    own: { readonly name: string; readonly transport: Transport },
-    metastore: MetastorePeers,
-    clock: Clock,
-  ) {
-    this.#own = new Connection(addressOf(own.name), { ...own.transport, ...nothingToClose }, clock);
+  constructor(own: { readonly name: string; readonly transport: Transport }, metastore: MetastorePeers) {
+    this.#own = new Connection(addressOf(own.name), { ...own.transport, ...nothingToClose });
     this.#metastore = metastore;
-    this.#clock = clock;
   }
 
   /** The connections to the current members of the group, starting with the local node. */
@@ -56,7 +49,7 @@ export class MetastoreGroup implements AsyncDisposable {
   #peer(name: string): Connection {
     const known = this.#peers.get(name);
     if (known) return known;
-    const peer = new Connection(addressOf(name), this.#metastore.connectPeer(name), this.#clock);
+    const peer = new Connection(addressOf(name), this.#metastore.connectPeer(name));
     this.#peers.set(name, peer);
     return peer;
   }

@@ -95,16 +95,27 @@ describe("ServicePool", () => {
     expect((await client.getTenants({})).tenants).toEqual(["b:1"]);
   });
 
-  it("skips a process for a second after three failures in a row", async () => {
+  it("does not retry with the same process, even if other calls make it the next in turn", async () => {
     const processes = new FakeProcesses();
-    processes.failing.set("a:1", notReady);
-    const clock = fakeClock();
-    const { client, pool } = await startPool(processes, "a:1,b:1", { clock });
-    for (let call = 0; call < 10; call++) await client.getTenants({});
-    expect(processes.calls.filter((id) => id === "a:1")).toHaveLength(3);
-    expect(pool.members.map((member) => member.isAvailable)).toEqual([false, true]);
-    await clock.sleep(1000);
-    expect(pool.members.map((member) => member.isAvailable)).toEqual([true, true]);
+    const { client } = await startPool(processes, "a:1,b:1");
+    const others: Promise<unknown>[] = [];
+    processes.failing.set("a:1", () => {
+      if (others.length < 20) others.push(client.getTenants({}));
+      return notReady();
+    });
+    expect((await client.getTenants({})).tenants).toEqual(["b:1"]);
+    await Promise.all(others);
+  });
+
+  it("shares the calls evenly between the healthy processes", async () => {
+    const processes = new FakeProcesses();
+    const connect = (address: Address) => ({
+      ...processes.connect(address),
+      isHealthy: address.id !== "a:1",
+    });
+    const { client } = await startPool(processes, "a:1,b:1,c:1", { connect });
+    for (let call = 0; call < 4; call++) await client.getTenants({});
+    expect(processes.calls).toEqual(["b:1", "c:1", "b:1", "c:1"]);
   });
 
   it.each([
@@ -147,22 +158,7 @@ describe("ServicePool", () => {
     processes.failing.set("a:1", notReady);
     const { client } = await startPool(processes, "a:1");
     await expect(client.getTenants({})).rejects.toBeInstanceOf(UnavailableError);
-    expect(processes.calls).toHaveLength(3);
-  });
-
-  it("sends any number of calls to a process that is on trial, if there is no other", async () => {
-    const processes = new FakeProcesses();
-    processes.failing.set("a:1", notReady);
-    const clock = fakeClock();
-    const { client, pool } = await startPool(processes, "a:1", { clock });
-    await expect(client.getTenants({})).rejects.toBeInstanceOf(UnavailableError);
-    processes.failing.clear();
-    await clock.sleep(1000);
-    // These calls go straight to the process, so no retry can hide a rejection.
-    const direct = createClient(TenantService, pool.members[0]!);
-    const calls = Array.from({ length: 12 }, () => direct.getTenants({}));
-    expect(pool.members[0]!.isAvailable).toBe(false);
-    expect(await Promise.all(calls)).toHaveLength(12);
+    expect(processes.calls).toHaveLength(6);
   });
 
   it("stops retrying when the caller gives up", async () => {

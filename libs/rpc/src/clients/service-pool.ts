@@ -54,7 +54,7 @@ export const defaultPoolSettings: PoolSettings = {
 };
 
 /**
- * The interval between DNS lookups while the pool is empty or one of its processes is unavailable.
+ * The interval between DNS lookups while the pool is empty or one of its processes is unhealthy.
  * We keep the interval short in order to quickly find a replacement process, which may have a
  * different address.
  */
@@ -111,10 +111,11 @@ export class ServicePool implements Transport, AsyncDisposable {
     using limit = deadline(limitMs, this.#deps.clock, signal);
     const endMs = runningMs(this.#deps.clock) + limitMs;
     const unavailability = new UnavailabilityTracker(this.#deps.clock);
+    const tried = new Set<Connection>();
     const call = async () => {
       const leftMs = Math.max(1, endMs - runningMs(this.#deps.clock));
       return unavailability.track(() =>
-        this.#next().unary(method, limit.signal, leftMs, header, input, contextValues),
+        this.#next(tried).unary(method, limit.signal, leftMs, header, input, contextValues),
       );
     };
     try {
@@ -134,17 +135,19 @@ export class ServicePool implements Transport, AsyncDisposable {
   }
 
   /**
-   * Returns the next available member in round-robin order. If all members are unavailable, we
-   * return the next member anyway and let its circuit breaker decide whether to reject the call.
+   * Returns the next member in round-robin order, preferring healthy members that the call has not
+   * `tried` yet. A process may pass its health checks and still reject every call, and concurrent
+   * calls could otherwise move the turn back to it for each retry.
    */
-  #next(): Connection {
-    const { length } = this.#members;
-    for (let tried = 0; tried < length; tried++) {
-      const member = this.#members[this.#nextIndex++ % length];
-      if (member?.isAvailable) return member;
-    }
-    const member = this.#members[this.#nextIndex++ % Math.max(1, length)];
+  #next(tried = new Set<Connection>()): Connection {
+    const members = this.#members;
+    const start = this.#nextIndex % members.length;
+    const inTurn = [...members.slice(start), ...members.slice(0, start)];
+    const healthy = inTurn.filter(({ isHealthy }) => isHealthy);
+    const member = healthy.find((each) => !tried.has(each)) ?? healthy[0] ?? inTurn[0];
     if (member === undefined) throw new UnavailableError("the service has no known addresses");
+    this.#nextIndex = members.indexOf(member) + 1;
+    tried.add(member);
     return member;
   }
 
@@ -153,13 +156,13 @@ export class ServicePool implements Transport, AsyncDisposable {
     for (;;) {
       const dueMs = clock.monotonicMs() + this.#settings.refreshMs;
       do await clock.sleep(QUICK_REFRESH_MS, stop);
-      while (this.#areAllAvailable && clock.monotonicMs() < dueMs);
+      while (this.#areAllHealthy && clock.monotonicMs() < dueMs);
       await this.#refresh();
     }
   }
 
-  get #areAllAvailable(): boolean {
-    return this.#members.length > 0 && this.#members.every((member) => member.isAvailable);
+  get #areAllHealthy(): boolean {
+    return this.#members.length > 0 && this.#members.every((member) => member.isHealthy);
   }
 
   async #refresh(): Promise<void> {
@@ -197,7 +200,7 @@ export class ServicePool implements Transport, AsyncDisposable {
 
   #connect(address: Address): Connection {
     const connect = this.#deps.connect ?? ((to) => this.#dial(to));
-    return new Connection(address, connect(address), this.#deps.clock);
+    return new Connection(address, connect(address));
   }
 
   #dial({ id, host, port, hostName }: Address): ClosableTransport {

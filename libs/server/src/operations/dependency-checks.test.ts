@@ -1,7 +1,7 @@
 import type { Transport } from "@connectrpc/connect";
 import { describe, expect, it } from "@jest/globals";
 import { Connection } from "@hearth/rpc/clients";
-import { FailedPreconditionError, storageFailure, UnavailableError } from "@hearth/errors";
+import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import { type ObjectStore } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
@@ -93,14 +93,6 @@ describe("componentCheck", () => {
       members: [notServing],
       want: /not ready; check its \/ready/u,
     },
-    {
-      name: "blames the bucket if the process does",
-      members: [
-        refused,
-        failing(new UnavailableError(storageFailure({ problem: "object storage failed with AccessDenied" }))),
-      ],
-      want: /"name":"object storage","reason":"object storage failed with AccessDenied/u,
-    },
     { name: "reports a name without addresses", members: [], want: /no address/u },
   ])("$name", async ({ members, want }) => {
     const pool = { members: members.map(connection) };
@@ -111,6 +103,6 @@ describe("componentCheck", () => {
 
   function connection(transport: Transport, at: number): Connection {
     const closable = { ...transport, [Symbol.asyncDispose]: async () => {} };
-    return new Connection({ id: `${at}`, host: "backend", port: 9095 }, closable, systemClock);
+    return new Connection({ id: `${at}`, host: "backend", port: 9095 }, closable);
   }
 });

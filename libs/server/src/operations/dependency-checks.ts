@@ -1,7 +1,7 @@
 import { createClient, type Transport } from "@connectrpc/connect";
 import type { DescService } from "@bufbuild/protobuf";
 import { metastoreClients, type Connection } from "@hearth/rpc/clients";
-import { diskErrorOf, isStorageFailure, operatorMessage } from "@hearth/errors";
+import { diskErrorOf, operatorMessage } from "@hearth/errors";
 import { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
 import { checkReadAccess, StorageError, type ObjectStore } from "@hearth/object-store";
 
@@ -134,8 +134,6 @@ async function problemOf(
     if (status === ServingStatus.SERVING) return undefined;
     return { check, reason: reason || "it is not ready; check its /ready", isRunning: true };
   } catch (error) {
-    // After several failed calls, the circuit breaker repeats their error instead of calling.
-    if (isStorageFailure(error)) return { check: STORAGE, reason: error.message, isRunning: true };
     return { reason: operatorMessage(error as Error), isRunning: false };
   }
 }

@@ -28,9 +28,7 @@ export async function discoverProcesses(context: ProcessContext): Promise<Discov
       continue;
     }
     const pool = await context.openPool(address);
-    sources.push(() =>
-      pool.members.map((member) => ({ component, address: member.address.id, transport: member.direct })),
-    );
+    sources.push(() => membersOf(pool).map((member) => ({ component, ...member })));
   }
   return { processes: () => sources.flatMap((source) => source()), unaddressed };
 }

@@ -110,7 +110,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "quarantined block waits again",
     `${COMPACTION}/compaction.ts`,
-    'if (note !== "quarantined") this.waiting',
+    "if (!this.notes.isQuarantined(block)) this.waiting",
     "this.waiting",
   ),
   bug(

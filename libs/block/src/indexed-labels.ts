@@ -79,9 +79,6 @@ export function segmentNamesProblem(dataset: Pick<DatasetMeta, "service" | "labe
  * Checks whether the metastore would accept a dataset's service name and labels. A single invalid
  * name makes the metastore reject the whole block, including the profiles of other services.
  *
- * Never change the wording of the returned messages. They are part of the metastore's replicated
- * state, so a change would make old and new nodes diverge.
- *
  * @returns a description of the problem, or undefined if there is none.
  */
 export function namesProblem({

@@ -11,20 +11,14 @@ export type BlockNote =
    */
   | { readonly type: "solo" }
   /** The block is left out of all jobs until an operator releases it. */
-  | { readonly type: "quarantined"; readonly reason: string; readonly sinceMs: number };
-
-export type QuarantineCause = "missing" | "other";
-
-/**
- * Commands and snapshots have no field for a {@link QuarantineCause}, so this tag at the start of
- * the reason encodes it. It is part of their format, and must never be reworded.
- */
-const MISSING_TAG = "its object is missing";
-
-/** Encodes the cause of a quarantine and its description as the reason to store. */
-export function storedQuarantineReason(cause: QuarantineCause, description: string): string {
-  return cause === "missing" ? `${MISSING_TAG}: ${description}` : description;
-}
+  | {
+      readonly type: "quarantined";
+      /** Set if the block's object was not found. The leader releases the block if it returns. */
+      readonly isMissing?: true;
+      /** Text for people. Nothing may depend on its wording. */
+      readonly reason: string;
+      readonly sinceMs: number;
+    };
 
 /**
  * Stores each block's {@link BlockNote} and maintains a digest of all notes. Most blocks do not
@@ -51,13 +45,6 @@ export class BlockNotes {
     return this.#notes.get(id)?.type === "quarantined";
   }
 
-  /** Returns why a block is quarantined, or undefined if it is not. */
-  quarantineCause(id: string): QuarantineCause | undefined {
-    const note = this.#notes.get(id);
-    if (note?.type !== "quarantined") return undefined;
-    return note.reason.startsWith(MISSING_TAG) ? "missing" : "other";
-  }
-
   /** Returns all notes, sorted by block ID. */
   all(): [id: string, note: BlockNote][] {
     return [...this.#notes].toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -81,5 +68,6 @@ export class BlockNotes {
 export function hashNote(hash: ElementHash, id: string, note: BlockNote): HashWords {
   hash.begin(ELEMENT.blockNote).text(id).text(note.type);
   if (note.type === "quarantined") hash.text(note.reason).integer(note.sinceMs);
+  if (note.type === "quarantined" && note.isMissing) hash.word(1);
   return hash.end();
 }

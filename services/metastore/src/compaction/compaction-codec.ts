@@ -15,7 +15,7 @@ import type { Watermark } from "../block-index/tombstones.ts";
  */
 
 const JOB = { compaction: 1, removal: 2 } as const;
-const NOTE = { solo: 1, quarantined: 2 } as const;
+const NOTE = { solo: 1, quarantined: 2, missing: 3 } as const;
 
 export function encodeJob(job: Job, out: ByteWriter): void {
   out.integer(JOB[job.type]);
@@ -74,7 +74,7 @@ export function decodeJob(bytes: ByteReader): Job {
 
 export function encodeNote([id, note]: readonly [string, BlockNote], out: ByteWriter): void {
   out.string(id);
-  out.integer(NOTE[note.type]);
+  out.integer(note.type === "quarantined" && note.isMissing ? NOTE.missing : NOTE[note.type]);
   if (note.type === "solo") return;
   out.string(note.reason);
   out.integer(note.sinceMs);
@@ -84,8 +84,10 @@ export function decodeNote(bytes: ByteReader): [id: string, note: BlockNote] {
   const id = bytes.string();
   const type = bytes.integer();
   if (type === NOTE.solo) return [id, { type: "solo" }];
-  if (type !== NOTE.quarantined) throw new DataLossError(`unknown note: type=${type}`);
-  return [id, { type: "quarantined", reason: bytes.string(), sinceMs: bytes.integer() }];
+  if (type !== NOTE.quarantined && type !== NOTE.missing)
+    throw new DataLossError(`unknown note: type=${type}`);
+  const note = { type: "quarantined", reason: bytes.string(), sinceMs: bytes.integer() } as const;
+  return [id, type === NOTE.missing ? { ...note, isMissing: true } : note];
 }
 
 export function encodeLeftOut(block: LeftOutBlock, out: ByteWriter): void {

@@ -456,10 +456,11 @@ export class Compaction {
     const ref = this.#index.blockRef(block);
     if (!ref || this.jobs.ofBlock(block)) return "the block is in a job, or not registered";
     this.waiting.remove(ref);
+    const quarantine = { type: "quarantined", reason, sinceMs: now.wallMs } as const;
     if (note === "none") this.notes.delete(block);
-    else
-      this.notes.set(block, note === "solo" ? { type: note } : { type: note, reason, sinceMs: now.wallMs });
-    if (note !== "quarantined") this.waiting.add(ref);
+    else if (note === "solo") this.notes.set(block, { type: note });
+    else this.notes.set(block, note === "missing" ? { ...quarantine, isMissing: true } : quarantine);
+    if (!this.notes.isQuarantined(block)) this.waiting.add(ref);
     return undefined;
   }
 

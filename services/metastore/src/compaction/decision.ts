@@ -29,7 +29,8 @@ export type Decision =
   | { readonly type: "complete-job"; readonly claim: JobClaim; readonly outputs: readonly BlockMeta[] }
   /**
    * Sets the note of a block that is in no job: `quarantined` keeps it out of all jobs (for
-   * `reason`), `solo` has it merged alone, and `none` removes the note.
+   * `reason`), `missing` does so because its object was not found, `solo` has it merged alone, and
+   * `none` removes the note.
    */
   | {
       readonly type: "note-block";
@@ -81,7 +82,7 @@ export type Decision =
   | { readonly type: "lower-watermarks"; readonly toMs: number };
 
 export const WORKS = ["merge", "rewrite", "removal"] as const;
-export const NOTES = ["solo", "quarantined", "none"] as const;
+export const NOTES = ["solo", "quarantined", "missing", "none"] as const;
 export const DROP_CAUSES = ["expired", "unwanted"] as const;
 
 /** A block is `expired` by retention, or `unwanted` because it was deleted or discarded. */

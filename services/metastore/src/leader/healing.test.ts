@@ -1,3 +1,5 @@
+import { create } from "@bufbuild/protobuf";
+import { SourceFaultKind, SourceFaultSchema } from "@hearth/proto/hearth/metastore/v1";
 import { kindOfLevel } from "@hearth/block";
 import { describe, expect, it } from "@jest/globals";
 import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
@@ -6,6 +8,7 @@ import { DAY_MS } from "@hearth/runtime/time-units";
 import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import type { Decision } from "../compaction/decision.ts";
+import { quarantine } from "../planning/failed-jobs.ts";
 import { heal } from "./healing.ts";
 import { blockObject, type BlockObject, putObjects } from "../../test/support/block-objects.ts";
 import { block, START_MS, ulidAt } from "../../test/support/blocks.ts";
@@ -31,11 +34,18 @@ describe("healing", () => {
     { name: "releases a block that was missing and can be read", stored: [merged], isReleased: true },
     { name: "leaves a block that is still missing", stored: [], isReleased: false },
     { name: "leaves a block that has come back truncated", stored: [truncated(merged)], isReleased: false },
-    { name: "leaves a corrupt block", reason: "a bad crc", stored: [merged], isReleased: false },
-  ])("$name", async ({ reason = "its object is missing: not found", stored, isReleased }) => {
+    {
+      name: "leaves a corrupt block, whatever its reason says",
+      isCorrupt: true,
+      stored: [merged],
+      isReleased: false,
+    },
+  ])("$name", async ({ isCorrupt = false, stored, isReleased }) => {
     const run = new DeletingState();
     run.register(merged.meta);
-    run.record([{ type: "note-block", block: merged.meta.id, note: "quarantined", reason }]);
+    const kind = isCorrupt ? SourceFaultKind.CORRUPT : SourceFaultKind.MISSING;
+    const reason = isCorrupt ? "its object is missing" : "in other words";
+    run.record([quarantine(create(SourceFaultSchema, { block: merged.meta.id, kind, reason }))]);
     await healWith(run, stored);
     expect(run.state.compaction.notes.isQuarantined(merged.meta.id)).toBe(!isReleased);
   });

@@ -36,7 +36,7 @@ export async function heal(deps: HealingDeps, signal: AbortSignal): Promise<void
   const decisions: Decision[] = [];
   const missing = compaction.notes
     .all()
-    .filter(([id]) => compaction.notes.quarantineCause(id) === "missing")
+    .filter(([, note]) => note.type === "quarantined" && note.isMissing)
     .flatMap(([id]) => index.blockRef(id) ?? []);
   for await (const { block, outcome } of readSome(deps, missing, READS.quarantined, signal)) {
     if (outcome.type !== "read") continue;

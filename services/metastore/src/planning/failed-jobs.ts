@@ -1,6 +1,11 @@
-import { FailureClass, type JobFailed, SourceFaultKind } from "@hearth/proto/hearth/metastore/v1";
+import {
+  FailureClass,
+  type JobFailed,
+  type SourceFault,
+  SourceFaultKind,
+} from "@hearth/proto/hearth/metastore/v1";
 import { backoffMs } from "@hearth/runtime";
-import { type BlockNotes, storedQuarantineReason } from "../compaction/block-notes.ts";
+import type { BlockNotes } from "../compaction/block-notes.ts";
 import { type CompactionJob, type Job, claimOf, isRollupJob } from "../compaction/job-table.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { Decision, NewJob } from "../compaction/decision.ts";
@@ -13,13 +18,14 @@ const PAUSES = {
 };
 
 const MAX_REASON_LENGTH = 1_000;
+const SOLO = { note: "solo", reason: "" } as const;
 
 /** Returns a worker's failure with reasons that are fit for the log. */
 export function withLoggedReasons(failure: JobFailed): JobFailed {
   const shortened = (reason: string): string => reason.slice(0, MAX_REASON_LENGTH).toWellFormed();
   const faults = failure.faults.map((fault) => {
-    const cause = fault.kind === SourceFaultKind.MISSING ? "missing" : "other";
-    return { ...fault, reason: shortened(storedQuarantineReason(cause, fault.reason)) };
+    const prefix = fault.kind === SourceFaultKind.MISSING ? "its object is missing: " : "";
+    return { ...fault, reason: shortened(prefix + fault.reason) };
   });
   return { ...failure, reason: shortened(failure.reason), faults };
 }
@@ -57,6 +63,12 @@ export function planReleases(notes: BlockNotes, ids: readonly string[]): Decisio
   return wanted
     .filter((id) => notes.isQuarantined(id))
     .map((block) => ({ type: "note-block", block, note: "none", reason: "" }));
+}
+
+/** Keeps a block in which a worker has found a fault out of all jobs. */
+export function quarantine({ block, kind, reason }: SourceFault): Decision {
+  const note = kind === SourceFaultKind.MISSING ? "missing" : "quarantined";
+  return { type: "note-block", block, note, reason };
 }
 
 /** Takes a job back from its worker, so that any worker can get it again. */
@@ -104,16 +116,8 @@ function blameSources(job: CompactionJob, { faults, reason }: JobFailed, maxFail
   const own = faults.filter(({ block }) => job.blocks.includes(block));
   const failures = job.failures + 1;
   if (own.length === 0 && failures < maxFailures) return [releaseJob({ ...job, failures })];
-  const note = own.length > 0 || job.blocks.length === 1 ? "quarantined" : "solo";
-  const noted =
-    own.length > 0 ? own : job.blocks.map((block) => ({ block, reason: note === "solo" ? "" : reason }));
-  return [
-    { type: "cancel-job", claim: claimOf(job) },
-    ...noted.map((fault): Decision => ({
-      type: "note-block",
-      note,
-      block: fault.block,
-      reason: fault.reason,
-    })),
-  ];
+  const cancel: Decision = { type: "cancel-job", claim: claimOf(job) };
+  if (own.length > 0) return [cancel, ...own.map(quarantine)];
+  const note = job.blocks.length === 1 ? ({ note: "quarantined", reason } as const) : SOLO;
+  return [cancel, ...job.blocks.map((block): Decision => ({ type: "note-block", block, ...note }))];
 }

@@ -13,7 +13,7 @@ import { type Tombstone, waitingIn } from "../block-index/tombstone-records.ts";
 import type { Decision } from "../compaction/decision.ts";
 import { claimOf, type RemovalJob } from "../compaction/job-table.ts";
 import type { MetastoreState } from "../state/metastore-state.ts";
-import { isBadInput, setAside } from "./failed-jobs.ts";
+import { isBadInput, quarantine, setAside } from "./failed-jobs.ts";
 
 type State = Pick<MetastoreState, "index" | "compaction">;
 
@@ -78,12 +78,7 @@ export function planFailedRemoval(state: State, job: RemovalJob, failure: JobFai
   const jobs = new Set([job, ...registered.flatMap(({ block }) => compaction.jobs.ofBlock(block) ?? [])]);
   return [
     ...Array.from(jobs, (each): Decision => ({ type: "cancel-job", claim: claimOf(each) })),
-    ...registered.map(({ block, reason }): Decision => ({
-      type: "note-block",
-      note: "quarantined",
-      block,
-      reason,
-    })),
+    ...registered.map(quarantine),
   ];
 }
 

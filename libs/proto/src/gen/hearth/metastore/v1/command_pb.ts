@@ -463,7 +463,7 @@ export type Decision_NoteBlock = Message<"hearth.metastore.v1.Decision.NoteBlock
   block: string;
 
   /**
-   * "solo", "quarantined" or "none".
+   * "solo", "quarantined", "missing" or "none".
    *
    * @generated from field: string note = 2;
    */

@@ -20,7 +20,7 @@ interface SeriesResponse {
 
 export async function fetchFlameRows(
   scope: Scope,
-  expectation: Expectation,
+  expectation: Pick<Expectation, "profileType" | "labels">,
   signal: AbortSignal,
 ): Promise<string[]> {
   const request = {

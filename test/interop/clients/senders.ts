@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { CALIBRATIONS, type Calibration } from "./calibration/calibrations.ts";
+import { tryRestarts } from "./collector-restarts.ts";
 import { ENDPOINT_SENDERS } from "./endpoints/senders.ts";
 import { exampleCommands } from "./example-commands.ts";
 import type { Expectation } from "./expectation.ts";
@@ -22,7 +23,16 @@ export interface RunnableSender extends Program {
   readonly expectations: readonly Expectation[];
 }
 
-export type Sender = RunnableSender | { readonly name: string; readonly whyNotInstallable: string };
+/** A sender that starts its own server and makes its own checks. */
+export interface Scenario extends Pick<Program, "name" | "installation"> {
+  /** Returns a summary, or throws if a check fails. `dir` is the folder of the installation. */
+  readonly run: (dir: string, signal: AbortSignal) => Promise<string>;
+}
+
+export type Sender =
+  | RunnableSender
+  | Scenario
+  | { readonly name: string; readonly whyNotInstallable: string };
 
 // These amounts are built into the functions `burn`, `allocate` and `contend` of the programs.
 const BURNED_NANOS = 3e9;
@@ -217,6 +227,11 @@ export const SENDERS: readonly (Sender | Calibration)[] = [
     installation: COLLECTOR,
     commands: [`EXPORTER=otlp_${protocol} sh -e collector/run.sh`],
     expectations: [GO_CPU],
+  })),
+  ...["grpc", "http"].map((protocol): Scenario => ({
+    name: `collector-restarts-${protocol}`,
+    installation: COLLECTOR,
+    run: (dir, signal) => tryRestarts(`otlp_${protocol}`, dir, signal),
   })),
   {
     name: "curl",

@@ -35,6 +35,7 @@ export async function trySender(
     context.onProgress("installing");
     const dir = await install(sender.installation, context.cacheDir, signal);
     context.onProgress("running");
+    if ("run" in sender) return { name, status: "passed", message: await sender.run(dir, signal) };
     return await runAndQuery(sender, dir, context, signal);
   } catch (error) {
     return failureOf(name, error, signal);

@@ -19,6 +19,15 @@ export interface LoadOptions {
   /** How long the one reader pauses after each check. Defaults to 300 ms. */
   readonly queryPauseMs?: number;
   readonly token?: string;
+  readonly onFailure?: (attempt: FailedAttempt) => void;
+}
+
+export interface FailedAttempt {
+  readonly kind: RequestRecord["kind"];
+  /** In Unix milliseconds. */
+  readonly sentMs: number;
+  readonly status: number | "timeout" | "ECONNRESET";
+  readonly message: string;
 }
 
 /**
@@ -69,6 +78,7 @@ export class SteadyLoad implements AsyncDisposable {
   /** Maps each correctness violation to the phase in which it was first seen. */
   readonly #offenses = new Map<string, string>();
   readonly #loops: Promise<void>[] = [];
+  #onFailure: LoadOptions["onFailure"];
   #phase = "start";
   #isStopping = false;
 
@@ -76,6 +86,7 @@ export class SteadyLoad implements AsyncDisposable {
     const { url, queryUrl = url, agentCount = 6, pauseMs = 100, queryPauseMs = QUERY_PAUSE_MS } = options;
     const load = new SteadyLoad({ url, queryUrl });
     load.token = options.token;
+    load.#onFailure = options.onFailure;
     for (let n = 0; n < agentCount; n++) load.#loops.push(load.#pushUntilStopped(pauseMs));
     load.#loops.push(load.#queryUntilStopped(queryPauseMs));
     return load;
@@ -198,11 +209,15 @@ export class SteadyLoad implements AsyncDisposable {
     const errors: string[] = [];
     try {
       while (systemClock.monotonicMs() - startMs < GIVE_UP_MS) {
+        const sentMs = systemClock.nowMs();
+        const limit = AbortSignal.timeout(ATTEMPT_TIMEOUT_MS);
         try {
-          return await send(AbortSignal.timeout(ATTEMPT_TIMEOUT_MS));
+          return await send(limit);
         } catch (error) {
           if (!(error instanceof RequestFailedError)) throw error;
           errors.push(error.message);
+          const status = error.status ?? (limit.aborted ? "timeout" : "ECONNRESET");
+          this.#onFailure?.({ kind, sentMs, status, message: error.message });
           if (error.status !== undefined && !RETRYABLE_STATUSES.has(error.status)) break;
           await systemClock.sleep(RETRY_PAUSE_MS);
         }

@@ -2,10 +2,12 @@ import { ESTIMATE_WARNING_START } from "@hearth/analysis/estimate";
 import { systemClock } from "@hearth/runtime";
 
 import { Client, CPU, QUERIER, selectorOf } from "../../overload/hostile/client.ts";
+import { loadRoutes, routeOf } from "../cluster/routes.ts";
 import type { Span } from "./day.ts";
-import type { Incident } from "./faults.ts";
+import type { Incident } from "./incidents.ts";
 import type { Tenant } from "./settings.ts";
 
+const ROUTES = loadRoutes();
 const TIMEOUT_MS = 35_000;
 const RETRY_PAUSE_MS = 1_000;
 /** This is longer than any fault. */
@@ -44,10 +46,10 @@ export class Caller {
       const isInvalid = typeof status === "number" && status >= 400 && status < 500 && status !== 429;
       if (isInvalid || systemClock.nowMs() > giveUpMs) throw new Error(message);
       this.failures.push({
-        sentMs,
         timeMs: systemClock.nowMs(),
         source: this.#client.options.tenant!,
         message,
+        request: { sentMs, status, service: routeOf(ROUTES, `/${path}`).service },
       });
       await this.#client.pause(RETRY_PAUSE_MS);
     }

@@ -2,9 +2,8 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import { Day } from "./day.ts";
-import { type InjectedFault, planFaults, unexplained } from "./faults.ts";
+import { planFaults } from "./faults.ts";
 import { levelOf } from "./levels.ts";
-import { errorsIn } from "./logs.ts";
 
 describe("a line of memory", () => {
   it.each([
@@ -21,35 +20,6 @@ describe("a line of memory", () => {
     const points = Array.from({ length: minutes }, (_, minute) => ({ timeMs: minute, value: at(minute) }));
     const line = { measure: "memory", name: "metastore", points } as const;
     expect(levelOf(line, { startMs: 0, endMs: 120 }).isLevel).toBe(isLevel);
-  });
-});
-
-describe("a fault from second 100 to 110", () => {
-  it.each([
-    { kind: "kill", second: 105, line: { level: "error" }, isExplained: true },
-    { kind: "outage", second: 125, line: { level: "error" }, isExplained: true },
-    { kind: "kill", second: 99, line: { level: "error" }, isExplained: false },
-    { kind: "kill", second: 140, line: { level: "error" }, isExplained: false },
-    { kind: "kill", second: 140, line: { level: "warn" }, isExplained: true },
-    { kind: "restart", second: 105, line: { level: "error" }, isExplained: false },
-    { kind: "kill", second: 105, line: { level: "warn", error: "TypeError: x" }, isExplained: false },
-    { kind: "kill", second: 105, line: "(node:1) MaxListenersExceededWarning", isExplained: false },
-  ] as const)("$kind explains $line at $second: $isExplained", ({ kind, second, line, isExplained }) => {
-    const fault: InjectedFault = { name: "a fault", kind, startMs: 100_000, endMs: 110_000 };
-    const text =
-      typeof line === "string" ? line : JSON.stringify({ ts: new Date(second * 1000), msg: "m", ...line });
-    expect(unexplained(errorsIn(`${text}\n`, "metastore-0"), [fault])).toHaveLength(isExplained ? 0 : 1);
-  });
-
-  it.each([
-    { sent: 105, failed: 135, isExplained: true },
-    { sent: 115, failed: 125, isExplained: true },
-    { sent: 115, failed: 135, isExplained: false },
-    { sent: 70, failed: 99, isExplained: false },
-  ])("explains a request from $sent to $failed: $isExplained", ({ sent, failed, isExplained }) => {
-    const fault: InjectedFault = { name: "a fault", kind: "outage", startMs: 100_000, endMs: 110_000 };
-    const request = { sentMs: sent * 1000, timeMs: failed * 1000, source: "shop", message: "m" };
-    expect(unexplained([request], [fault])).toHaveLength(isExplained ? 0 : 1);
   });
 });
 

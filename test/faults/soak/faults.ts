@@ -4,32 +4,18 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { metricOf } from "../cluster/cluster.ts";
 import { restartEach } from "../cluster/disruptions.ts";
 import { type Component, COMPONENTS } from "../durability/components.ts";
-import { type Day, type Span } from "./day.ts";
+import type { Day } from "./day.ts";
+import type { FaultKind } from "./incidents.ts";
 import type { Site } from "./site.ts";
 
 const OUTAGE_MS = 25_000;
-/** A fault explains failures for this long after its end: timeouts run out, and leases expire. */
-const AFTERMATH_MS = 20_000;
 /** The alerts look back five minutes, so the day ends with a longer time without faults. */
 const CALM_END_MS = 7 * MINUTE_MS;
 
-export interface Fault {
+export type Fault = FaultKind & {
   readonly name: string;
-  readonly kind: "kill" | "outage" | "restart";
   readonly inject: (site: Site) => Promise<unknown>;
-}
-
-export type InjectedFault = Pick<Fault, "name" | "kind"> & Span;
-
-/** A failed request, or an error in a log. */
-export interface Incident {
-  readonly timeMs: number;
-  /** When a failed request was sent. A slow one can meet a fault, and end long after it. */
-  readonly sentMs?: number;
-  /** The tenant or the process. */
-  readonly source: string;
-  readonly message: string;
-}
+};
 
 const OUTAGE: Fault = { name: "the bucket hangs", kind: "outage", inject: freezeBucket };
 
@@ -64,17 +50,6 @@ export function planFaults(day: Day): { readonly atMs: number; readonly fault: F
   }));
 }
 
-/** A rolling restart explains nothing, because nobody should notice it. */
-export function unexplained(incidents: readonly Incident[], faults: readonly InjectedFault[]): Incident[] {
-  const harmful = faults.filter(({ kind }) => kind !== "restart");
-  return incidents.filter(
-    ({ timeMs, sentMs = timeMs }) =>
-      !harmful.some(
-        ({ startMs, endMs }) => timeMs >= startMs && (sentMs <= endMs || timeMs <= endMs + AFTERMATH_MS),
-      ),
-  );
-}
-
 /** Returns the index of the metastore node that leads, or -1 if none does. */
 export async function leaderOf({ cluster }: Site): Promise<number> {
   const metric = 'pyroscope_metastore_raft_state{state="Leader"}';
@@ -84,7 +59,7 @@ export async function leaderOf({ cluster }: Site): Promise<number> {
 
 function kill(component: Component, index: number): Fault {
   const inject = ({ cluster }: Site): Promise<void> => cluster.restart(component, index, "SIGKILL");
-  return { name: `kill -9 ${component}-${index}`, kind: "kill", inject };
+  return { name: `kill -9 ${component}-${index}`, kind: "kill", component, inject };
 }
 
 async function restartOthers({ cluster }: Site): Promise<void> {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 
-import type { Incident } from "./faults.ts";
+import type { Incident } from "./incidents.ts";
 
 /** Returns the errors in the logs of all processes. */
 export function readErrors(logsDir: string): Incident[] {

@@ -5,7 +5,7 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { runProgram } from "../../support/commands.ts";
 import { type Day } from "./day.ts";
-import type { Incident, InjectedFault } from "./faults.ts";
+import type { Incident, InjectedFault } from "./incidents.ts";
 import { levelOf, type Line, type MeasureName, MEASURES } from "./levels.ts";
 
 /** These colors can also be told apart by people who are color-blind (Okabe and Ito, 2008). */

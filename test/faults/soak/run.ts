@@ -28,7 +28,8 @@ import { temporaryFolder } from "../../support/temporary-folder.ts";
 import { ACTIVITIES, type World } from "./activities.ts";
 import { Caller } from "./caller.ts";
 import { Day, hourMsOf } from "./day.ts";
-import { type Incident, type InjectedFault, planFaults, unexplained } from "./faults.ts";
+import { planFaults } from "./faults.ts";
+import { type Incident, type InjectedFault, unexplained } from "./incidents.ts";
 import { levelOf, type Line, MEASURES, sample } from "./levels.ts";
 import { readErrors } from "./logs.ts";
 import { checkReservations } from "./memory.ts";
@@ -90,15 +91,16 @@ async function liveThrough(world: World): Promise<Check[]> {
   const { site, day, callers } = world;
   const lines: Line[] = [];
   const faults: InjectedFault[] = [];
+  const failures: Incident[] = [];
   const intervalMs = (day.endMs - day.startMs) / SAMPLE_COUNT;
   const [checks] = await Promise.all([
     Promise.all([
-      check("Faults", () => injectFaults(world, faults)),
+      check("Faults", () => injectFaults(world, faults, failures)),
       ...Object.entries(ACTIVITIES).map(([name, activity]) => check(name, () => activity(world))),
     ]),
     day.every(intervalMs, () => sample(site, systemClock.nowMs(), lines)).catch(() => undefined),
   ]);
-  const failures = Object.values(callers).flatMap((caller) => caller.failures);
+  failures.push(...Object.values(callers).flatMap((caller) => caller.failures));
   const errors = readErrors(logsDir);
   const allExplained = (incidents: readonly Incident[], what: string): string => {
     const others = unexplained(incidents, faults);
@@ -129,8 +131,12 @@ async function check(name: string, run: () => string | Promise<string>): Promise
   }
 }
 
-/** Meanwhile, a ledger follows each of many small profiles. */
-async function injectFaults({ site, day }: World, injected: InjectedFault[]): Promise<string> {
+/** Meanwhile, a ledger follows each of many small profiles, and adds to `failures`. */
+async function injectFaults(
+  { site, day }: World,
+  injected: InjectedFault[],
+  failures: Incident[],
+): Promise<string> {
   const token = testToken(LEDGER_TENANT);
   await using load = SteadyLoad.start({
     url: site.url,
@@ -138,6 +144,11 @@ async function injectFaults({ site, day }: World, injected: InjectedFault[]): Pr
     agentCount: 3,
     pauseMs: 1_000,
     queryPauseMs: 2_000,
+    onFailure({ kind, message, ...request }) {
+      const service = kind === "push" ? "distributor" : "query-frontend";
+      const timeMs = systemClock.nowMs();
+      failures.push({ timeMs, source: LEDGER_TENANT, message, request: { ...request, service } });
+    },
   });
   for (const { atMs, fault } of planFaults(day)) {
     await day.until(atMs);
@@ -145,12 +156,12 @@ async function injectFaults({ site, day }: World, injected: InjectedFault[]): Pr
     print(`${day.clockOf(startMs)} ${fault.name}`);
     await load.during(fault.name, async () => {
       await fault.inject(site);
-      injected.push({ name: fault.name, kind: fault.kind, startMs, endMs: systemClock.nowMs() });
+      injected.push({ ...fault, startMs, endMs: systemClock.nowMs() });
     });
   }
   await day.until(day.endMs);
   const report = await load.finish();
-  // A push waits for the end of an outage, so its duration says nothing here.
+  // A push waits for the end of an outage, so we judge each failed attempt instead of durations.
   const problems = checkLoad(report, { p99Ms: Infinity, maxMs: Infinity });
   assert.ok(problems.length === 0, [...problems, describeLoad(report)].join("\n"));
   return `Through ${injected.length} faults, each of ${report.acknowledgedCount} acknowledged profiles was found exactly once.`;

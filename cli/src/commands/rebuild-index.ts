@@ -25,12 +25,6 @@ export const rebuildSchemas = {
   }),
 };
 
-/**
- * These kinds of problem mean that blocks share some profiles. Running the command again cannot
- * resolve them, so they don't make it fail.
- */
-const NON_FATAL_PROBLEMS = new Set(["doubtful", "overlapping"]);
-
 export const run = settingsCommand({
   description:
     "Makes the metastore's index match the bucket, whether it is empty, older or intact. You can run it at any time. It never takes the bucket from another metastore that is still running.",
@@ -55,7 +49,9 @@ export const run = settingsCommand({
     const { listed, added, discarded, dropped, blockCount, problemCounts } = report;
     const problems = report.problems.map(({ key, kind, reason }) => ({ key, kind, reason }));
     for (const { key, kind, reason } of problems) terminal.note(`${kind}: ${key}: ${reason}`);
-    const isComplete = Object.keys(problemCounts).every((kind) => NON_FATAL_PROBLEMS.has(kind));
+    // Overlapping blocks share some profiles. Running the command again cannot resolve that, so they
+    // don't make it fail.
+    const isComplete = Object.keys(problemCounts).every((kind) => kind === "overlapping");
     const counts = { listed, added, discarded, dropped, blockCount, problems: problemCounts };
     terminal.result({ isComplete, counts, problems }, summaryOf(report, isComplete));
     return isComplete ? EXIT.success : EXIT.failure;

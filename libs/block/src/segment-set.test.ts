@@ -27,8 +27,6 @@ describe("SegmentSet", () => {
         expect(members(setOf(a).add(setOf(b)))).toEqual(
           pool.filter((id) => a.includes(id) || b.includes(id)),
         );
-        const rest = pool.filter((id) => a.includes(id) && !b.includes(id));
-        expect(setOf(a).delete(setOf(b)).toString()).toBe(SegmentSet.of(rest).toString());
         expect(setOf(a).contains(setOf(b))).toBe(b.every((id) => a.includes(id)));
         expect(setOf(a).overlaps(setOf(b))).toBe(b.some((id) => a.includes(id)));
       }),

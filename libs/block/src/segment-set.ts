@@ -43,15 +43,6 @@ export class SegmentSet {
     return this;
   }
 
-  delete(other: SegmentSet): this {
-    for (const [common, bits] of other.#groups) {
-      const left = this.#bitsOf(common) & ~bits;
-      if (left === 0n) this.#groups.delete(common);
-      else this.#groups.set(common, left);
-    }
-    return this;
-  }
-
   contains(other: SegmentSet): boolean {
     return [...other.#groups].every(([common, bits]) => (this.#bitsOf(common) & bits) === bits);
   }

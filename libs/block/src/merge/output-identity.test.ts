@@ -61,8 +61,10 @@ describe("the lineage of a merged block", () => {
   });
 
   it("counts a source without a lineage as a segment", async () => {
-    const old = await merge([a]);
-    expect(stored(await merge([...old, ...(await merge([c], 2))], 3))).toEqual([lineage([...old, c], 3)]);
+    const generated = await merge([a]);
+    expect(stored(await merge([...generated, ...(await merge([c], 2))], 3))).toEqual([
+      lineage([...generated, c], 3),
+    ]);
   });
 
   it("gives each run of a job its own output ID", async () => {

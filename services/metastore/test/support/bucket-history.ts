@@ -42,13 +42,8 @@ export interface HistoryRules {
    * can stay in the bucket long after its compaction outputs have been removed.
    */
   readonly deletesInOrder: boolean;
-  /**
-   * Whether to simulate retried jobs. A job may then be split into smaller jobs, or rerun by a
-   * worker that encodes the same rows differently.
-   */
+  /** Whether to simulate retried jobs. A job may then be split into smaller jobs. */
   readonly hasRetries: boolean;
-  /** This many runs of jobs record no lineage, like those of builds before 0.1.0. */
-  readonly oldJobCount: number;
 }
 
 /**
@@ -142,12 +137,7 @@ export class BucketHistory {
   #work(): void {
     const job = this.#jobs[this.#roll(Math.max(1, this.#jobs.length))];
     if (!job) return;
-    const version = this.#rules.hasRetries ? this.#roll(2) : 0;
-    const outputs = outputsOf(
-      job,
-      version,
-      ++this.#token > this.#rules.oldJobCount ? this.#token : undefined,
-    );
+    const outputs = outputsOf(job, ++this.#token);
     const ends = this.#roll(this.#rules.hasRetries ? 5 : 3);
     if (ends === 1) {
       for (const output of outputs.slice(0, this.#roll(outputs.length + 1)))
@@ -183,14 +173,14 @@ export function metaOf({ rows, ...fields }: StoredBlock): BlockMeta {
   return block(fields.id, { ...fields, datasets });
 }
 
-function outputsOf({ sources, outputKind }: Job, version: number, token: number | undefined): StoredBlock[] {
+function outputsOf({ sources, outputKind }: Job, token: number): StoredBlock[] {
   const rows = sources.flatMap((source) => [...source.rows]).toSorted();
   const byTenant = Map.groupBy(new Set(rows), (row) => row.split(" ")[0]!);
   const ids = sources.map(({ id }) => id).toSorted();
   const newestMs = Math.max(...ids.map(ulidTimeMs));
   const { shard } = sources[0]!;
   return [...byTenant].map(([tenant, own]) => ({
-    id: idOf(newestMs, [...ids, tenant, String(token ?? version), String(outputKind.storedLevel)]),
+    id: idOf(newestMs, [...ids, tenant, String(token), String(outputKind.storedLevel)]),
     shard,
     kind: outputKind,
     tenant,
@@ -198,12 +188,10 @@ function outputsOf({ sources, outputKind }: Job, version: number, token: number 
     origin: {
       sources: ids,
       outputCount: byTenant.size,
-      ...(token !== undefined && {
-        lineage: mergedLineage(
-          sources.filter((source) => own.some((row) => source.rows.has(row))),
-          token,
-        ),
-      }),
+      lineage: mergedLineage(
+        sources.filter((source) => own.some((row) => source.rows.has(row))),
+        token,
+      ),
     },
   }));
 }

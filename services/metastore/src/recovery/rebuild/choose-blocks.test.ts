@@ -20,10 +20,10 @@ function merged(name: string, from: string, trust: Candidate["trust"] = "sound")
   return { id: idOf(name), kind: kindOfLevel(1), trust, origin: { sources: [], outputCount: 1, lineage } };
 }
 
-/** Returns a block that names its direct sources, but has no lineage. */
-function old(name: string, sources: string, level = 1, deletionsApplied = 0): Candidate {
-  const origin = { sources: Array.from(sources, idOf), outputCount: 1, deletionsApplied };
-  return { id: idOf(name), kind: kindOfLevel(level), trust: "sound", origin };
+/** Returns a block as a script generates it: with sources that never existed, and no lineage. */
+function generated(name: string): Candidate {
+  const origin = { sources: [idOf("z")], outputCount: 1 };
+  return { id: idOf(name), kind: kindOfLevel(1), trust: "sound", origin };
 }
 
 function named(ids: Iterable<string>): string {
@@ -33,13 +33,11 @@ function named(ids: Iterable<string>): string {
     .join("");
 }
 
-/**
- * Lists the chosen blocks, each replaced one as `block>replacements`, and doubtful ones with `?`.
- */
+/** Lists the chosen blocks, and each replaced one as `block>replacements`. */
 function choose(candidates: readonly Candidate[]): string {
-  const { chosen, replaced, doubtful } = atOnce(chooseBlocks(candidates));
+  const { chosen, replaced } = atOnce(chooseBlocks(candidates));
   const others = Array.from(replaced, ([id, replacements]) => `${named([id])}>${named(replacements)}`);
-  return [named(chosen), ...others.sort(), ...doubtful.map((id) => `${named([id])}?`)].join(" ");
+  return [named(chosen), ...others.sort()].join(" ");
 }
 
 describe("chooseBlocks", () => {
@@ -53,13 +51,8 @@ describe("chooseBlocks", () => {
     ["a suspect gives way to its sources", "ab", [merged("k", "ab", "suspect")], "ab k>ab"],
     ["it stays if a source is gone", "a", [merged("k", "ab", "suspect")], "k a>k"],
     ["a barred block is never chosen", "a", [merged("k", "ab", "barred")], "a"],
-    ["old blocks are traced by their sources", "a", [old("k", "ab"), old("l", "k", 2)], "l a>l k>l"],
-    ["so are those in a lineage", "a", [old("k", "ab"), merged("l", "kc")], "l a>l k>l"],
-    ["the last old rewrite wins", "", [old("m", "a"), old("l", "m", 1, 7), old("k", "l", 1, 9)], "k l>k m>k"],
-    ["an old merge beats a rewrite", "", [old("l", "k", 1, 7), old("m", "k", 2)], "m l>m"],
-    ["two old last copies are both kept", "", [old("k", "ab"), old("l", "bc")], "kl k?"],
-    ["a block cannot replace itself", "", [old("k", "k")], "k"],
-    ["a block without sources stands alone", "a", [old("k", "")], "ak"],
+    ["blocks without a lineage stand alone", "a", [generated("k"), generated("l")], "akl"],
+    ["a merge replaces such a block", "", [generated("k"), merged("l", "k")], "l k>l"],
   ])("%s", (_, names, outputs, want) => {
     const candidates = [...segments(names), ...outputs];
     expect([choose(candidates), choose(candidates.toReversed())]).toEqual([want, want]);

@@ -28,14 +28,10 @@ export interface Choice {
   readonly chosen: ReadonlySet<string>;
   /** Maps each block that is not needed to the chosen ones that have its segments. */
   readonly replaced: ReadonlyMap<string, readonly string[]>;
-  /** These were chosen although they overlap others, because they have no exact lineage. */
-  readonly doubtful: readonly string[];
 }
 
 interface Traced extends Candidate {
   readonly segments: SegmentSet;
-  /** False if `segments` relies on a block without a lineage, and so may be incomplete. */
-  isExact: boolean;
 }
 
 /** The result does not depend on the order of the candidates. */
@@ -51,13 +47,6 @@ export function* chooseBlocks(candidates: readonly Candidate[]): Stepwise<Choice
     if (other.covered.contains(best.covered)) best = other;
   }
   const { selected, covered } = best;
-  const doubtful: string[] = [];
-  for (const block of eligible) {
-    if (block.isExact || covered.contains(block.segments)) continue;
-    doubtful.push(block.id);
-    selected.push(block);
-    covered.add(block.segments);
-  }
   const chosen = new Set(selected.map(({ id }) => id));
   const merged = selected.filter(({ kind }) => kind.type !== "segment");
   const replaced = new Map<string, string[]>();
@@ -72,12 +61,12 @@ export function* chooseBlocks(candidates: readonly Candidate[]): Stepwise<Choice
       replacements.map((other) => other.id),
     );
   }
-  return { chosen, replaced, doubtful };
+  return { chosen, replaced };
 }
 
-/** Returns the earliest time in the ID of any block that this one is known to stem from. */
+/** Returns the earliest time in the ID of any segment that the block stems from. */
 export function oldestMsOf({ id, origin }: Pick<BlockMeta, "id" | "origin">): number {
-  return origin?.lineage?.oldestMs ?? Math.min(...[id, ...(origin?.sources ?? [])].map(ulidTimeMs));
+  return origin?.lineage?.oldestMs ?? ulidTimeMs(id);
 }
 
 function* selectDisjoint(blocks: readonly Traced[]): Stepwise<{ selected: Traced[]; covered: SegmentSet }> {
@@ -93,42 +82,25 @@ function* selectDisjoint(blocks: readonly Traced[]): Stepwise<{ selected: Traced
 }
 
 /**
- * Finds the segments of each block. A block from before 0.1.0 names only its direct sources, and
- * counts as a segment in later lineages. We follow such links as far as the blocks still exist.
- *
- * @param candidates - each must come before its sources.
+ * Finds the segments of each block. A block without a lineage stands for itself, as it does in the
+ * lineages of later merges. It is a segment, or a script has generated it.
  */
 function* trace(candidates: readonly Candidate[]): Stepwise<Traced[]> {
   const traced: Traced[] = [];
-  const named = new SegmentSet();
   for (const candidate of candidates) {
     yield;
-    const { id, kind, origin } = candidate;
-    const own = SegmentSet.of([id]);
-    const sources = origin?.sources.length ? origin.sources : [id];
-    const segments = origin?.lineage ? SegmentSet.parse(origin.lineage.segments) : SegmentSet.of(sources);
-    const isExact = kind.type === "segment" || origin?.lineage !== undefined;
-    for (const later of !isExact && named.contains(own) ? traced : []) {
-      if (!later.segments.contains(own)) continue;
-      later.segments.delete(own).add(segments);
-      later.isExact = false;
-    }
-    named.add(segments);
-    traced.push({ ...candidate, segments, isExact });
+    const lineage = candidate.origin?.lineage;
+    const segments = lineage ? SegmentSet.parse(lineage.segments) : SegmentSet.of([candidate.id]);
+    traced.push({ ...candidate, segments });
   }
   return traced;
 }
 
-/**
- * Sorts by the fencing token of the job that wrote each block. Without tokens, an output still
- * comes before its sources: a merged block has a later kind, and a block that was rewritten to drop
- * deleted rows has a higher `deletionsApplied`.
- */
+/** Sorts by the fencing token of the job that wrote each block, so segments come last. */
 function latestFirst(a: Candidate, b: Candidate): number {
   return (
     (b.origin?.lineage?.token ?? 0) - (a.origin?.lineage?.token ?? 0) ||
     compareKinds(b.kind, a.kind) ||
-    (b.origin?.deletionsApplied ?? 0) - (a.origin?.deletionsApplied ?? 0) ||
     (a.id < b.id ? 1 : -1)
   );
 }

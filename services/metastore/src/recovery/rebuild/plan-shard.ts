@@ -71,7 +71,6 @@ class ShardPlanner {
   readonly #state: MetastoreState;
   readonly #content: ShardContent;
   readonly #dropsMissing: boolean;
-  readonly #segments: ReadonlyMap<string, FoundBlock>;
   /** The merged blocks that stay registered although we cannot read them, by tenant. */
   readonly #unread = new Map<string, BlockRef[]>();
   /** A block that has no entry here belongs in the index as a whole. */
@@ -88,9 +87,6 @@ class ShardPlanner {
     this.#state = run.deps.state();
     this.#content = content;
     this.#dropsMissing = dropsMissing;
-    this.#segments = new Map(
-      content.blocks.filter(({ kind }) => kind.type === "segment").map((block) => [block.id, block]),
-    );
   }
 
   async plan(): Promise<ShardPlan> {
@@ -244,16 +240,10 @@ class ShardPlanner {
     const ids = new Set(group.map(({ id }) => id));
     const load = (block: FoundBlock) => this.#candidate(block, tenant, ids);
     const candidates = await Array.fromAsync(mapAhead(group, CONCURRENT_META_READS, load));
-    const { chosen, replaced, doubtful } = await this.#run.compute(chooseBlocks(candidates));
+    const { chosen, replaced } = await this.#run.compute(chooseBlocks(candidates));
     for (const block of group) {
       const { id } = block;
       const key = blockObjectKey(block);
-      if (doubtful.includes(id))
-        this.#run.noteProblem({
-          key,
-          kind: "doubtful",
-          reason: "other blocks have some of its profiles too",
-        });
       if (chosen.has(id)) continue;
       const replacements = replaced.get(id) ?? this.#barredBy(block, tenant);
       if (replacements.length === 0)
@@ -286,12 +276,7 @@ class ShardPlanner {
       ? compaction.notes.isQuarantined(id)
       : isSum && origin?.sources.every((source) => group.has(source));
     const trust = this.#barredBy(block, tenant).length > 0 ? "barred" : isSuspect ? "suspect" : "sound";
-    if (!origin) return { id, kind, trust };
-    // An output names all sources of its job, also those that have only other tenants.
-    const sources = origin.sources.filter(
-      (source) => this.#segments.get(source)?.tenants?.includes(tenant) ?? true,
-    );
-    return { id, kind, trust, origin: { ...origin, sources } };
+    return { id, kind, trust, ...(origin && { origin }) };
   }
 
   /** Returns the faulty blocks because of which we cannot add a block for a tenant. */

@@ -40,7 +40,7 @@ export interface RebuildDeps {
 }
 
 /** docs/operations/backup-and-recovery.md says what an operator can do about each kind. */
-export type ProblemKind = ObjectRejectionKind | "missing" | "overlapping" | "doubtful";
+export type ProblemKind = ObjectRejectionKind | "missing" | "overlapping";
 
 const MAX_NAMED_PROBLEMS = 100;
 /** This keeps a Raft command quick to apply, and small even if each decision lists many blocks. */

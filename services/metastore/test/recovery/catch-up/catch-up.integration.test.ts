@@ -20,6 +20,7 @@ import {
   MetadataQueryService,
   TenantService,
 } from "@hearth/proto/hearth/metastore/v1";
+import { mergedLineage } from "@hearth/block/testing";
 import { inProcessTransport } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import type { MetastoreSettings } from "../../../src/index.ts";
@@ -36,7 +37,10 @@ const TIMEOUT_MS = 120_000;
 const datasets = [dataset({ tenant: "acme", minTimeMs: START_MS - 2_000, maxTimeMs: START_MS - 1_000 })];
 const segments = [0, 1].map((i) => blockObject(ulidAt(START_MS + i, random), { shard: 1, datasets }));
 const [early, late] = segments as [BlockObject, BlockObject];
-const outputs = mergedBlocks([early.meta, late.meta], random).map((meta) => blockObject(meta.id, meta));
+const lineage = mergedLineage([early.meta, late.meta], 1);
+const outputs = mergedBlocks([early.meta, late.meta], random).map((meta) =>
+  blockObject(meta.id, { ...meta, origin: { ...meta.origin!, lineage } }),
+);
 const idsOf = (objects: readonly BlockObject[]): string[] => objects.map(({ meta }) => meta.id);
 const EVERYTHING = { tenants: ["acme"], startTimeMs: 0n, endTimeMs: BigInt(2 * START_MS) };
 const WARNING = { incompleteness: { isError: false } };

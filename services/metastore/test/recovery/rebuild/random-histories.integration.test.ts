@@ -24,21 +24,11 @@ async function timesHeld({ objects }: BucketHistory): Promise<Map<string, number
   return held;
 }
 
-it.each<HistoryRules & { name: string; lostShare?: number; most: number }>([
-  { name: "once, whatever happened", ...DISORDERLY, oldJobCount: 0, most: 1 },
-  { name: "once, even if objects are lost", ...DISORDERLY, oldJobCount: 0, lostShare: 0.3, most: 1 },
-  { name: "once without lineage, if workers only stopped", ...ORDERLY, oldJobCount: Infinity, most: 1 },
-  { name: "once after an upgrade, if workers only stopped", ...ORDERLY, oldJobCount: 15, most: 1 },
-  { name: "without lineage, whatever happened", ...DISORDERLY, oldJobCount: Infinity, most: Infinity },
-  { name: "after an upgrade, whatever happened", ...DISORDERLY, oldJobCount: 15, most: Infinity },
-  {
-    name: "without lineage, even if objects are lost",
-    ...DISORDERLY,
-    oldJobCount: Infinity,
-    lostShare: 0.3,
-    most: Infinity,
-  },
-])("a rebuilt index has every row $name", async ({ lostShare = 0, most, ...rules }) => {
+it.each<HistoryRules & { name: string; lostShare?: number }>([
+  { name: "if workers only stopped", ...ORDERLY },
+  { name: "whatever happened", ...DISORDERLY },
+  { name: "even if objects are lost", ...DISORDERLY, lostShare: 0.3 },
+])("a rebuilt index has every row once, $name", async ({ lostShare = 0, ...rules }) => {
   for (let seed = 0; seed < SEEDS; seed++) {
     const random = seededRandom(seed);
     const history = new BucketHistory(
@@ -46,7 +36,7 @@ it.each<HistoryRules & { name: string; lostShare?: number; most: number }>([
       Array.from({ length: 400 }, () => Math.floor(random.next() * 1_000)),
     );
     for (const id of history.objects.keys()) if (random.next() < lostShare) history.objects.delete(id);
-    const wrong = [...(await timesHeld(history))].filter(([, times]) => times < 1 || times > most);
+    const wrong = [...(await timesHeld(history))].filter(([, times]) => times !== 1);
     expect({ seed, wrong }).toEqual({ seed, wrong: [] });
   }
 });

@@ -138,7 +138,7 @@ function blockMeta(number: number): BlockMeta {
   }));
   return {
     $typeName: "hearth.block.v1.BlockMeta",
-    formatVersion: 5,
+    formatVersion: 6,
     id: `01J2VJQPYDC160REPAD2V${String(number).padStart(5, "0")}`,
     tenant: 0,
     shard: 1 + (number % 4),

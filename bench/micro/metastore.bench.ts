@@ -195,7 +195,7 @@ function segmentAt(timeMs: number): Uint8Array {
   const tenant = `tenant-${Math.floor(random.next() * TENANTS)}`;
   const datasets = Array.from({ length: 3 }, (_, n) => datasetAt(timeMs, tenant, n * KINDS.length * 4_096));
   const block: BlockMeta = {
-    formatVersion: 5,
+    formatVersion: 6,
     id: new UlidFactory({ clock, random }).next(),
     tenant: "",
     shard: 1 + Math.floor(random.next() * 16),

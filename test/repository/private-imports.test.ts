@@ -31,7 +31,7 @@ const PUBLIC_SUBPATHS = new Set([
  * that file says what we expect of it. docs/internals/decisions/libraries.md gives the reasons.
  */
 const PRIVATE_IMPORTS = [
-  "libs/block/src/codec/parquet-page-header.ts imports hyparquet/src/column.js",
+  "libs/block/src/codec/parquet-reader.ts imports hyparquet/src/column.js",
   "libs/object-store/src/s3/signature.ts imports minio/dist/esm/signing.mjs",
 ];
 

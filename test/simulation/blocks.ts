@@ -71,7 +71,7 @@ export function metaOf(
   datasets: readonly DatasetMeta[],
 ): BlockMeta {
   return {
-    formatVersion: 5,
+    formatVersion: 6,
     ...place,
     minTimeMs: Math.min(...datasets.map(({ minTimeMs }) => minTimeMs)),
     maxTimeMs: Math.max(...datasets.map(({ maxTimeMs }) => maxTimeMs)),

@@ -86,7 +86,7 @@ export function blockOf({ datasets: contents, ...sketch }: BlockSketch): BlockMe
   return {
     ...sketch,
     id,
-    formatVersion: 5,
+    formatVersion: 6,
     createdBy: `writer-${sketch.shard}`,
     sizeBytes: offset + 4_096,
     datasets,

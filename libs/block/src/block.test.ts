@@ -156,12 +156,12 @@ describe("buildSegment", () => {
     {
       name: "a few batches",
       count: 15,
-      want: { formatVersion: 5, kind: "rows", profileCount: 15 },
+      want: { formatVersion: 6, kind: "rows", profileCount: 15 },
     },
     {
       name: "many batches",
       count: 16,
-      want: { formatVersion: 5, kind: "samples", profileCount: 1 },
+      want: { formatVersion: 6, kind: "samples", profileCount: 1 },
     },
   ])("stores copies of a batch unmerged, or merges them: $name", ({ count, want }) => {
     const batches = Array.from({ length: count }, () => batch);
@@ -178,11 +178,11 @@ describe("buildSegment", () => {
     );
   });
 
-  it.each([4, 5, 6])("writes a format that it knows if the metastore allows up to %i", (maxFormatVersion) => {
+  it.each([5, 6, 7])("writes a format that it knows if the metastore allows up to %i", (maxFormatVersion) => {
     const datasets = [{ tenant: "acme", service: "shop", batches: [batch] }];
     expect(
       readBlockMeta(buildSegment({ ...SEGMENT_IDENTITY, datasets, maxFormatVersion }).bytes).formatVersion,
-    ).toBe(5);
+    ).toBe(6);
   });
 
   it("stores the same rows and metadata in an unmerged as in a merged dataset", async () => {

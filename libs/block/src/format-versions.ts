@@ -6,7 +6,7 @@ import { isInRange, UnsupportedVersionError, type VersionRange } from "@hearth/e
  * readers know a newer one. A number is never reused, and a change of this range needs a new
  * version of the metastore's replicated state.
  */
-export const BLOCK_FORMATS: VersionRange = { oldest: 5, newest: 5 };
+export const BLOCK_FORMATS: VersionRange = { oldest: 6, newest: 6 };
 
 /**
  * Checks a block's format version, before anything else in the block is interpreted.

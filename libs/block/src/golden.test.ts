@@ -20,26 +20,26 @@ import { readDataset } from "../test/support/read-dataset.ts";
 const folder = join(import.meta.dirname, "..", "test", "golden");
 
 const golden = [
-  { file: "copied-v5.bin", level: 1, tenants: ["acme"], rows: { acme: evenRows }, origin: undefined },
+  { file: "copied-v6.bin", level: 1, tenants: ["acme"], rows: { acme: evenRows }, origin: undefined },
   {
-    file: "large-sums-v5.bin",
+    file: "large-sums-v6.bin",
     level: 2,
     tenants: ["acme"],
     rows: repeatedRows,
     origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
   },
   // In the next two blocks, rows reuse the stack traces and values of earlier rows.
-  { file: "segment-v5.bin", level: 0, tenants: ["acme"], rows: sharedRows, origin: undefined },
+  { file: "segment-v6.bin", level: 0, tenants: ["acme"], rows: sharedRows, origin: undefined },
   {
-    file: "merged-v5.bin",
+    file: "merged-v6.bin",
     level: 1,
     tenants: ["acme"],
     rows: sharedRows,
     origin: { sources: [blockId(1), blockId(2)], outputCount: 1 },
   },
-  { file: "log-v5.bin", level: 0, tenants: ["acme", "other-tenant"], rows: goldenRows, origin: undefined },
+  { file: "log-v6.bin", level: 0, tenants: ["acme", "other-tenant"], rows: goldenRows, origin: undefined },
   {
-    file: "merged-log-v5.bin",
+    file: "merged-log-v6.bin",
     level: 1,
     tenants: ["acme"],
     rows: goldenRows,
@@ -48,21 +48,21 @@ const golden = [
   // The remaining files contain a daily block and two downsampled ones, built from the rows in
   // `pastDaySources`.
   {
-    file: "daily-v5.bin",
+    file: "daily-v6.bin",
     level: 4,
     tenants: ["acme"],
     rows: dailyRows,
     origin: { sources: [blockId(1)], outputCount: 1 },
   },
   {
-    file: "summed-5m-v5.bin",
+    file: "summed-5m-v6.bin",
     level: 5,
     tenants: ["acme"],
     rows: fiveMinuteRows,
     origin: { sources: [blockId(1)], outputCount: 1 },
   },
   {
-    file: "summed-1h-v5.bin",
+    file: "summed-1h-v6.bin",
     level: 6,
     tenants: ["acme"],
     rows: oneHourRows,
@@ -88,9 +88,9 @@ describe("a stored block", () => {
   });
 
   it.each([
-    { file: "copied-v5.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, hashes: 32 },
-    { file: "rollup-v5.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, hashes: 0 },
-    { file: "rollup-v5.bin", kind: "hours", dropped: [], rowCount: 2, profiles: 16, hashes: 0 },
+    { file: "copied-v6.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, hashes: 32 },
+    { file: "rollup-v6.bin", kind: "minutes", dropped: ["pod"], rowCount: 4, profiles: 8, hashes: 0 },
+    { file: "rollup-v6.bin", kind: "hours", dropped: [], rowCount: 2, profiles: 16, hashes: 0 },
   ] as const)("has the sums of its $kind: $file", async ({ file, kind, profiles, ...want }) => {
     const { rows, droppedLabels, hashes } = await readSums(stored(file), kind);
     expect({ dropped: droppedLabels, rowCount: rows.count, hashes: hashes.length }).toEqual(want);
@@ -103,7 +103,7 @@ describe("a stored block", () => {
     ]);
   });
 
-  it.each(["copied-v5.bin", "rollup-v5.bin"])(
+  it.each(["copied-v6.bin", "rollup-v6.bin"])(
     "has subsamples that estimate its samples: %s",
     async (file) => {
       const subsamples = await readSubsamples(stored(file));
@@ -119,7 +119,7 @@ describe("a stored block", () => {
     { kind: "instances", dropped: [], rowCount: 8, profiles: 4 },
     { kind: "endpoints", dropped: ["pod"], rowCount: 4, profiles: 8 },
   ] as const)("has the idle parts of its rows and of its $kind", async ({ kind, profiles, ...want }) => {
-    const block = stored("places-v5.bin");
+    const block = stored("places-v6.bin");
     const { rows, droppedLabels } = await readSums(block, kind);
     expect({ dropped: droppedLabels, rowCount: rows.count }).toEqual(want);
     expect(new Set(rows.idle)).toEqual(new Set([profiles * 7]));
@@ -128,7 +128,7 @@ describe("a stored block", () => {
   });
 
   it("is in the list of this test", () => {
-    expect([...golden.map(({ file }) => file), "places-v5.bin", "rollup-v5.bin"].sort()).toEqual(
+    expect([...golden.map(({ file }) => file), "places-v6.bin", "rollup-v6.bin"].sort()).toEqual(
       readdirSync(folder).sort(),
     );
   });

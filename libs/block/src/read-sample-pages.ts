@@ -13,7 +13,7 @@ const REQUEST_BYTES = 2 << 20;
 const MAX_GAP_BYTES = 512 << 10;
 
 /**
- * A merged dataset (see `isUnmerged`), and the means to read its pages (Parquet row groups of
+ * A merged dataset (see `isUnmerged`), and the means to read its pages (Parquet files of
  * samples).
  */
 export interface PageSource extends PagedDataset {

@@ -1,5 +1,5 @@
 // Varints (LEB128) store seven bits per byte, lowest first, and set the top bit of all bytes but
-// the last. Protobuf, Parquet, LevelDB and our own formats use them, each with its own length limit
+// the last. Protobuf, LevelDB and our own formats use them, each with its own length limit
 // and errors. JFR's differ in their ninth byte, so its parser has a reader of its own.
 
 import { keepHiddenClass } from "./keep-hidden-class.ts";

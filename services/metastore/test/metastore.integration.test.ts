@@ -87,7 +87,7 @@ describe("a single metastore node", () => {
     const added = await index.addBlocks({
       packedBlocks: [packedBlock(first), packedBlock(second)],
     });
-    expect(added).toMatchObject({ rejections: [], blockFormat: 5 });
+    expect(added).toMatchObject({ rejections: [], blockFormat: 6 });
     const { blocks } = await index.getBlocks({ ids });
     expect(blocks.map(blockMetaFromWire)).toEqual([block(first), block(second)]);
   });

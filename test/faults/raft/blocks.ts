@@ -14,7 +14,7 @@ export function blockMeta(id: string, tenant: string): Uint8Array {
     { name: "service_name", value: "shop" },
   ];
   return packBlockMeta({
-    formatVersion: 5,
+    formatVersion: 6,
     id,
     tenant: "",
     shard: 1,

@@ -42,6 +42,7 @@ import { decodeTree, encodeTree, TreeBuilder } from "@hearth/tree";
 import { decodeRetainedSamples } from "../../../libs/block/src/subsamples/subsamples-section.ts";
 import { decodeSamplePage } from "../../../libs/block/src/sections/samples-section.ts";
 import { never, readerOf } from "../../../libs/block/test/support/merge-fixture.ts";
+import { ParquetValues } from "./parquet-values.ts";
 
 /** A decoder of untrusted bytes. */
 export interface Decoder {
@@ -149,13 +150,19 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
         heap,
       );
     });
-  return namedDecoders(new Map(sections).set("retained", retained), {
+  const profilesFile = new ParquetValues(sections.get("profiles")!);
+  const samplesFile = new ParquetValues(sections.get("samples")!);
+  const inputs = new Map(sections)
+    .set("retained", retained)
+    .set("profiles", profilesFile.bytes)
+    .set("samples", samplesFile.bytes);
+  return namedDecoders(inputs, {
     series: decodeSeriesSection,
     // Mutated rows that decode successfully could still break the samples decoder, so we pass them
     // on to that decoder too.
-    profiles: (bytes) => readSamples(sections.get("samples")!, decodeRows(bytes)),
+    profiles: (bytes) => readSamples(sections.get("samples")!, decodeRows(profilesFile.fileWith(bytes))),
     names: decodeNames,
-    samples: (bytes) => readSamples(bytes, stored),
+    samples: (bytes) => readSamples(samplesFile.fileWith(bytes), stored),
     symbols: (bytes) => decodeSymbols(bytes, names),
     subsamples: (bytes) =>
       decodeSubsamples(bytes, dataset, "fuzz").map((own) => readSubsample(own, retained)),

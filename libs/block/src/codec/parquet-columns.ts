@@ -1,7 +1,7 @@
 import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import type { ParquetColumns } from "./parquet-reader.ts";
-import type { ParquetColumn } from "./parquet-writer.ts";
+import type { ParquetColumn, ParquetEncoding } from "./parquet-writer.ts";
 
 /**
  * Returns the 32-bit integer column with the given name.
@@ -19,6 +19,19 @@ export function int32(columns: ParquetColumns, name: string): Int32Array {
  */
 export function float64(columns: ParquetColumns, name: string): Float64Array {
   return column(columns, name, 8) as Float64Array;
+}
+
+/**
+ * Returns the column with the given name as doubles, whether it is stored as doubles or integers.
+ *
+ * @throws {DataLossError} if the column is missing.
+ */
+export function widened(columns: ParquetColumns, name: string, memory: Memory): Float64Array {
+  const integers = columns.get(name);
+  if (!(integers instanceof Int32Array)) return float64(columns, name);
+  const doubles = memory.float64(integers.length);
+  doubles.set(integers);
+  return doubles;
 }
 
 /** Returns a view of the array as signed integers, without copying it. */
@@ -39,7 +52,7 @@ export function idColumns(
   name: string,
   ids: Uint8Array,
   words: number,
-  encoding: ParquetColumn["encoding"],
+  encoding: ParquetEncoding,
 ): ParquetColumn[] {
   const view = new DataView(ids.buffer, ids.byteOffset, ids.byteLength);
   const count = ids.length / (words * 4);

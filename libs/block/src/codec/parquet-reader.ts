@@ -1,70 +1,56 @@
-import type { Memory } from "@hearth/columns";
+/**
+ * hyparquet's public functions are asynchronous, and we decode in synchronous code. So we import
+ * its column reader from a private path. No other file may do so.
+ *
+ * The library trusts its input: a few wrong bytes can make it fill gigabytes of memory. Callers
+ * must therefore verify a file's checksum first.
+ */
+import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
-import { parquetMetadata, type FileMetaData } from "hyparquet";
-import { type PageHeader, readPageHeader } from "./parquet-page-header.ts";
-import { type ColumnValues, decodePage } from "./parquet-page.ts";
-import { codecFor, MAGIC } from "./parquet-writer.ts";
+import { releaseBytes } from "@hearth/runtime";
+import { type ColumnMetaData, parquetMetadata, parquetSchema, type SchemaTree } from "hyparquet";
+import { readColumn } from "hyparquet/src/column.js";
 import { decompressZstd } from "./zstd.ts";
 
+export type ColumnValues = Int32Array | Float64Array;
 export type ParquetColumns = ReadonlyMap<string, ColumnValues>;
 
-type ColumnChunk = NonNullable<FileMetaData["row_groups"][number]["columns"][number]["meta_data"]>;
-
-/**
- * Reads the columns of a Parquet file written by `encodeParquet`.
- *
- * @param skipped - the names of columns that are not needed.
- * @throws {DataLossError} if the file is corrupt or does not have the expected structure.
- */
-export function decodeParquet(
-  bytes: Uint8Array,
-  section: string,
-  skipped: readonly string[] = [],
-): ParquetColumns {
-  try {
-    const metadata = parquetMetadata(toArrayBuffer(bytes));
-    checkShape(metadata);
-    const columns = allocateColumns(metadata, bytes.length, skipped);
-    for (const { meta_data: chunk } of metadata.row_groups[0]?.columns ?? []) {
-      const column = columns.get(chunk!.path_in_schema[0]!);
-      if (column) readChunk(bytes, chunk!, column);
-    }
-    return columns;
-  } catch (error) {
-    throw new DataLossError(`block: cannot read Parquet file: section=${section}`, { cause: error });
-  }
-}
-
-export interface ColumnType {
-  readonly name: string;
-  readonly type: "INT32" | "DOUBLE";
-}
-
-/** Describes a row group well enough to read it without Parquet's footer. */
-export interface RowGroupShape {
+export interface ParquetReadOptions {
   /** The name of the section, used in error messages. */
   readonly section: string;
-  readonly rowCount: number;
-  readonly columnTypes: (columnCount: number) => readonly ColumnType[];
+  /** The number of rows that the file must have, according to data outside of it. */
+  readonly rowCount?: number;
+  /** The names of columns that are not needed. */
+  readonly skipped?: readonly string[];
+  /** Holds the result. By default, the heap. */
+  readonly memory?: Memory;
 }
 
+type ColumnDecoder = Parameters<typeof readColumn>[2];
+
 /**
- * Reads the columns of a row group that `ParquetFile` has written.
+ * Reads the columns of a file that `encodeParquet` has written. They share no memory with it.
  *
- * @throws {DataLossError} if the bytes are corrupt or do not have the expected shape.
+ * @param file - bytes whose checksum has been verified.
+ * @throws {DataLossError} if the file does not have the expected structure.
  */
-export function decodeRowGroup(bytes: Uint8Array, shape: RowGroupShape, memory: Memory): ParquetColumns {
-  const { section, rowCount, columnTypes } = shape;
+export function decodeParquet(file: Uint8Array, options: ParquetReadOptions): ParquetColumns {
+  const { section, skipped = [], memory = heap } = options;
   try {
-    const cursor = cursorAt(bytes);
-    const chunks: StoredPage[][] = [];
-    while (cursor.offset < bytes.length) chunks.push(nextChunk(cursor, rowCount));
-    const types = columnTypes(chunks.length);
-    if (types.length !== chunks.length) throw new DataLossError("columns do not match the schema");
+    const metadata = parquetMetadata(file, { geoparquet: false });
+    const rowCount = Number(metadata.num_rows);
+    if (rowCount !== (options.rowCount ?? rowCount))
+      throw new DataLossError(`wrong number of rows: count=${rowCount}`);
+    const root = parquetSchema(metadata);
     const columns = new Map<string, ColumnValues>();
-    for (const [index, { name, type }] of types.entries()) {
-      const column = type === "INT32" ? memory.int32(rowCount) : memory.float64(rowCount);
-      decodeChunk(chunks[index]!, { name, codec: codecFor(column) }, column);
+    for (const [index, field] of root.children.entries()) {
+      const { name } = field.element;
+      if (skipped.includes(name)) continue;
+      const column = allocateColumn(field, rowCount, memory);
+      // A file without rows has no row group.
+      const chunk = metadata.row_groups[0]?.columns[index]?.meta_data;
+      const count = chunk ? readChunk(file, chunk, [root, field], column) : 0;
+      if (count !== rowCount) throw new DataLossError(`column is truncated: column=${name}`);
       columns.set(name, column);
     }
     return columns;
@@ -73,149 +59,49 @@ export function decodeRowGroup(bytes: Uint8Array, shape: RowGroupShape, memory: 
   }
 }
 
-/** Returns the bytes between the magic number and the footer of a file with one row group. */
-export function onlyRowGroup(file: Uint8Array): Uint8Array {
-  const footerEnd = file.length - MAGIC.length - 4;
-  const end = footerEnd < 0 ? 0 : footerEnd - cursorAt(file).view.getUint32(footerEnd, true);
-  return file.subarray(MAGIC.length, Math.max(0, end));
+function allocateColumn({ element }: SchemaTree, rowCount: number, memory: Memory): ColumnValues {
+  const { name, type, repetition_type: repetition } = element;
+  if (repetition !== "REQUIRED") throw new DataLossError(`column must be required: column=${name}`);
+  if (type === "INT32") return memory.int32(rowCount);
+  if (type === "DOUBLE") return memory.float64(rowCount);
+  throw new DataLossError(`unsupported column type: column=${name} type=${type}`);
 }
 
-/**
- * Checks that the file has exactly one row group, and that the group contains every column in the
- * schema exactly once. A file with no rows must have no row groups.
- */
-function checkShape({ schema, row_groups: groups, num_rows: rowCount }: FileMetaData): void {
-  if (groups.length !== (Number(rowCount) === 0 ? 0 : 1))
-    throw new DataLossError(`wrong number of row groups: count=${groups.length}`);
-  const names = schema.slice(1).map(({ name }) => name);
-  if (new Set(names).size !== names.length) throw new DataLossError("duplicate column name");
-  const paths = groups[0]?.columns.map(({ meta_data: chunk }) => chunk?.path_in_schema.join("/")) ?? names;
-  const isWhole = paths.length === names.length && paths.every((path, index) => path === names[index]);
-  if (!isWhole) throw new DataLossError("columns do not match the schema");
-}
-
-function allocateColumns(
-  metadata: FileMetaData,
-  sizeBytes: number,
-  skipped: readonly string[],
-): Map<string, ColumnValues> {
-  const rowCount = Number(metadata.num_rows);
-  // Check the row count before allocating memory for it. Every file has a column that takes at
-  // least one byte per row, and Zstandard compresses by a factor of at most 2^15. A file that
-  // claims more than 2^15 rows per byte must therefore be corrupt.
-  if (!(rowCount >= 0 && rowCount <= sizeBytes * 2 ** 15))
-    throw new DataLossError(`implausible number of rows: count=${rowCount}`);
-  const columns = new Map<string, ColumnValues>();
-  for (const { name, type, repetition_type: repetition } of metadata.schema.slice(1)) {
-    if (repetition !== "REQUIRED") throw new DataLossError(`column must be required: column=${name}`);
-    if (type !== "INT32" && type !== "DOUBLE")
-      throw new DataLossError(`unsupported column type: column=${name} type=${type}`);
-    if (skipped.includes(name)) continue;
-    columns.set(name, type === "INT32" ? new Int32Array(rowCount) : new Float64Array(rowCount));
-  }
-  return columns;
-}
-
-/**
- * Decodes the pages of a column chunk into `column`.
- *
- * @throws {DataLossError | RangeError} if the pages do not contain enough values to fill the
- *   column.
- */
-function readChunk(file: Uint8Array, chunk: ColumnChunk, column: ColumnValues): void {
-  const name = chunk.path_in_schema[0]!;
+/** Decodes the pages of a column chunk into `column`, and returns the number of values. */
+function readChunk(
+  file: Uint8Array,
+  chunk: ColumnMetaData,
+  schemaPath: [root: SchemaTree, field: SchemaTree],
+  column: ColumnValues,
+): number {
   const start = Number(chunk.dictionary_page_offset ?? chunk.data_page_offset);
   const bytes = file.subarray(start, start + Number(chunk.total_compressed_size));
-  decodeChunk(nextChunk(cursorAt(bytes), column.length), { name, codec: chunk.codec }, column);
-}
-
-interface Cursor {
-  readonly bytes: Uint8Array;
-  readonly view: DataView;
-  offset: number;
-}
-
-interface StoredPage {
-  readonly header: PageHeader;
-  readonly stored: Uint8Array;
-}
-
-function cursorAt(bytes: Uint8Array): Cursor {
-  return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), offset: 0 };
-}
-
-/** Moves the cursor past the pages that hold the next `rowCount` values, and returns them. */
-function nextChunk(cursor: Cursor, rowCount: number): StoredPage[] {
-  const pages: StoredPage[] = [];
-  for (let count = 0; count < rowCount;) {
-    const header = readPageHeader(cursor);
-    const end = cursor.offset + header.compressed_page_size;
-    if (!(end >= cursor.offset && end <= cursor.bytes.length)) throw new DataLossError("page is truncated");
-    pages.push({ header, stored: cursor.bytes.subarray(cursor.offset, end) });
-    cursor.offset = end;
-    // An invalid data page ends the chunk, and is rejected when it is decoded.
-    if (!header.dictionary_page_header) count += header.data_page_header_v2?.num_values || rowCount;
+  const reader = { view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), offset: 0 };
+  const rows = { groupStart: 0, groupRows: column.length, selectStart: 0, selectEnd: column.length };
+  const temporary: Uint8Array[] = [];
+  const decompress = (stored: Uint8Array, sizeBytes: number): Uint8Array => {
+    const raw = decompressZstd(stored, sizeBytes);
+    temporary.push(raw);
+    return raw;
+  };
+  const decoder: ColumnDecoder = {
+    pathInSchema: chunk.path_in_schema,
+    type: chunk.type,
+    element: schemaPath[1].element,
+    schemaPath,
+    codec: chunk.codec,
+    compressors: { ZSTD: decompress },
+    // Parsers convert dates, text and the like. Plain numbers need none.
+    parsers: {} as ColumnDecoder["parsers"],
+  };
+  let count = 0;
+  for (const values of readColumn(reader, rows, decoder).data) {
+    column.set(values as ArrayLike<number>, count);
+    count += values.length;
+    if (ArrayBuffer.isView(values) && values.buffer !== file.buffer)
+      temporary.push(new Uint8Array(values.buffer));
   }
-  return pages;
-}
-
-function decodeChunk(
-  pages: readonly StoredPage[],
-  { name, codec }: { name: string; codec: string },
-  column: ColumnValues,
-): void {
-  let dictionary: ColumnValues | undefined;
-  let filled = 0;
-  for (const { header, stored } of pages) {
-    const content = contentOf(stored, header, codec);
-    try {
-      if (header.dictionary_page_header) dictionary = readDictionary(content, header, column);
-      else filled += readValues(content, header, { dictionary, left: column.subarray(filled) });
-    } catch (error) {
-      throw new DataLossError(`${(error as Error).message}: column=${name}`, { cause: error });
-    }
-  }
-}
-
-/**
- * Returns the content of a page, decompressing it if necessary. All our columns are REQUIRED, so
- * there are no Parquet repetition or definition levels to skip.
- */
-function contentOf(stored: Uint8Array, header: PageHeader, codec: string): Uint8Array {
-  const isCompressed = codec !== "UNCOMPRESSED" && header.data_page_header_v2?.is_compressed !== false;
-  return isCompressed ? decompressZstd(stored, header.uncompressed_page_size) : stored;
-}
-
-function readDictionary(content: Uint8Array, header: PageHeader, column: ColumnValues): ColumnValues {
-  const count = header.dictionary_page_header!.num_values;
-  if (!(count >= 0 && count * column.BYTES_PER_ELEMENT <= content.length))
-    throw new DataLossError(`dictionary is truncated: values=${count}`);
-  const dictionary = column instanceof Float64Array ? new Float64Array(count) : new Int32Array(count);
-  decodePage(content, "PLAIN", undefined, dictionary);
-  return dictionary;
-}
-
-/**
- * Decodes a data page into `left`, which is the part of the column that has not been filled yet.
- * Returns the number of values decoded.
- */
-function readValues(
-  content: Uint8Array,
-  header: PageHeader,
-  { dictionary, left }: { dictionary: ColumnValues | undefined; left: ColumnValues },
-): number {
-  const page = header.data_page_header_v2;
-  const count = page?.num_values ?? 0;
-  if (!page || !(count > 0 && count <= left.length))
-    throw new DataLossError(`invalid data page: values=${count}`);
-  if (page.definition_levels_byte_length !== 0 || page.repetition_levels_byte_length !== 0)
-    throw new DataLossError("page has unexpected levels");
-  decodePage(content, page.encoding, dictionary, left.subarray(0, count));
+  // A scan would otherwise pile up tens of megabytes of these between garbage collections.
+  for (const bytes of temporary) releaseBytes(bytes);
   return count;
-}
-
-function toArrayBuffer(bytes: Uint8Array): ArrayBuffer {
-  const { buffer, byteOffset, byteLength } = bytes;
-  if (byteOffset === 0 && byteLength === buffer.byteLength) return buffer as ArrayBuffer;
-  return buffer.slice(byteOffset, byteOffset + byteLength) as ArrayBuffer;
 }

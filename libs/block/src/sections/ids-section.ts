@@ -1,5 +1,5 @@
 /**
- * The `ids` section tells which pages (Parquet row groups) of the `samples` section may have a
+ * The `ids` section tells which pages (Parquet files) of the `samples` section may have a
  * span, trace or profile ID. It is a hash table, cut into pieces of 4 KiB with their own checksums,
  * so a lookup takes one small read. Like a Bloom filter, it has false positives, but no false
  * negatives. See docs/internals/block-format.md.

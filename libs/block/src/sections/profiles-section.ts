@@ -2,7 +2,7 @@ import { DataLossError } from "@hearth/errors";
 import { WORD } from "@hearth/columns";
 import type { RowColumns } from "@hearth/profile";
 import { decodeParquet, type ParquetColumns } from "../codec/parquet-reader.ts";
-import { encodeParquet, MAGIC, type ParquetColumn } from "../codec/parquet-writer.ts";
+import { encodeParquet, type ParquetColumn, type ParquetEncoding } from "../codec/parquet-writer.ts";
 import { asInt32, asUint32, float64, idColumns, int32, joinIds } from "../codec/parquet-columns.ts";
 
 /** A dataset's rows (one for each profile and series), and where their samples are stored. */
@@ -13,7 +13,7 @@ export interface StoredRows {
   readonly pages: readonly PageExtent[];
 }
 
-/** Where each row's samples lie. A page is a Parquet row group of the `samples` section. */
+/** Where each row's samples lie. A page is one of the Parquet files in the `samples` section. */
 interface RowPositions {
   /** Undefined if there is only one page. */
   readonly page: Uint32Array | undefined;
@@ -28,12 +28,12 @@ interface RowPositions {
   readonly divisor: Float64Array | undefined;
 }
 
-/** A row group in `samples`. If there is only one, its section's size and checksum apply. */
+/** A page in `samples`. If there is only one, its section's size and checksum apply. */
 export interface PageExtent {
   readonly offset: number;
   readonly sizeBytes: number;
   readonly crc: number;
-  /** The number of Parquet rows in the row group. */
+  /** The number of Parquet rows in the page. */
   readonly entryCount: number;
 }
 
@@ -43,6 +43,7 @@ export interface PageExtent {
  */
 export function encodeProfiles(stored: StoredRows): Uint8Array {
   const { rows } = stored;
+  const repetitive = encodingOfRepeats(rows.count);
   const columns: ParquetColumn[] = [
     { name: "series", data: asInt32(rows.series), encoding: "DELTA_BINARY_PACKED" },
     { name: "time_ms", data: rows.timeMs, encoding: "PLAIN" },
@@ -54,40 +55,49 @@ export function encodeProfiles(stored: StoredRows): Uint8Array {
       data: asInt32(rows.firstSample.subarray(0, rows.count)),
       encoding: "DELTA_BINARY_PACKED",
     },
-    { name: "period", data: rows.period, encoding: "RLE_DICTIONARY" },
-    { name: "duration_ns", data: rows.durationNanos, encoding: "RLE_DICTIONARY" },
+    { name: "period", data: rows.period, encoding: repetitive },
+    { name: "duration_ns", data: rows.durationNanos, encoding: repetitive },
   ];
   if (rows.total.high) columns.push({ name: "total_high", data: rows.total.high, encoding: "PLAIN" });
   if (rows.idle) columns.push({ name: "idle", data: rows.idle, encoding: "PLAIN" });
-  if (rows.sender) columns.push({ name: "sender", data: asInt32(rows.sender), encoding: "RLE_DICTIONARY" });
+  if (rows.sender) columns.push({ name: "sender", data: asInt32(rows.sender), encoding: repetitive });
   const spansMs = rows.firstTimeMs?.map((firstMs, row) => rows.timeMs[row]! - firstMs);
   if (spansMs) columns.push({ name: "span_ms", data: new Int32Array(spansMs), encoding: "PLAIN" });
   if (rows.summed) {
     columns.push(
-      { name: "row_profiles", data: asInt32(rows.summed.rowProfiles), encoding: "RLE_DICTIONARY" },
-      { name: "set_profiles", data: asInt32(rows.summed.setProfiles), encoding: "RLE_DICTIONARY" },
+      { name: "row_profiles", data: asInt32(rows.summed.rowProfiles), encoding: repetitive },
+      { name: "set_profiles", data: asInt32(rows.summed.setProfiles), encoding: repetitive },
     );
   }
   return encodeParquet([...columns, ...positionColumns(stored)]);
+}
+
+/**
+ * Returns the encoding for columns with few distinct values. hyparquet keeps a dictionary's indexes
+ * in arrays on the heap, so we leave the repeats in long columns to the compressor.
+ */
+function encodingOfRepeats(rowCount: number): ParquetEncoding {
+  return rowCount < 1024 ? "RLE_DICTIONARY" : "PLAIN";
 }
 
 function positionColumns({
   positions: { page, stackIndex, valueIndex, divisor },
   pages,
 }: StoredRows): ParquetColumn[] {
+  const repetitive = encodingOfRepeats(valueIndex.length);
   const columns: ParquetColumn[] = [];
-  const add = (name: string, data: Uint32Array, encoding: ParquetColumn["encoding"]): number =>
+  const add = (name: string, data: Uint32Array, encoding: ParquetEncoding): number =>
     columns.push({ name, data: asInt32(data), encoding });
   // In the stored column names, a "line" is an index in the page, and "unit" is the divisor.
   add("value_line", valueIndex, "DELTA_BINARY_PACKED");
   if (stackIndex.some((index, row) => index !== valueIndex[row]))
     add("stack_line", stackIndex, "DELTA_BINARY_PACKED");
-  if (divisor) columns.push({ name: "unit", data: divisor, encoding: "DICTIONARY_OR_SPLIT" });
+  if (divisor) columns.push({ name: "unit", data: divisor, encoding: repetitive });
   if (page) {
     const ofPage = (field: keyof PageExtent): Uint32Array => page.map((index) => pages[index]![field]);
     add("page", page, "DELTA_BINARY_PACKED");
-    add("page_size", ofPage("sizeBytes"), "RLE_DICTIONARY");
-    add("page_crc", ofPage("crc"), "RLE_DICTIONARY");
+    add("page_size", ofPage("sizeBytes"), repetitive);
+    add("page_crc", ofPage("crc"), repetitive);
   }
   return columns;
 }
@@ -95,12 +105,13 @@ function positionColumns({
 /**
  * Decodes a dataset's rows from its `profiles` section, which is a Parquet file.
  *
+ * @param bytes - the section, whose checksum has been verified.
  * @param counts - the number of series and samples in the dataset.
  * @throws {DataLossError} if the file is corrupt, or a row refers to a series or sample that does
  *   not exist.
  */
 export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samples: number }): StoredRows {
-  const columns = decodeParquet(bytes, "profiles");
+  const columns = decodeParquet(bytes, { section: "profiles" });
   const count = int32(columns, "series").length;
   const firstSample = new Uint32Array(count + 1);
   firstSample.set(int32(columns, "first_sample"));
@@ -123,7 +134,7 @@ export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samp
  * its rows seem to have no samples and no period. It throws the same errors.
  */
 export function decodeTotals(bytes: Uint8Array, seriesCount: number): RowColumns {
-  const columns = decodeParquet(bytes, "profiles", SAMPLE_COLUMNS);
+  const columns = decodeParquet(bytes, { section: "profiles", skipped: SAMPLE_COLUMNS });
   const zeros = new Float64Array(int32(columns, "series").length + 1);
   const rows = rowsOf(columns, new Uint32Array(zeros.buffer, 0, zeros.length), zeros.subarray(1));
   checkRows(rows, seriesCount);
@@ -190,7 +201,7 @@ function pagesOf(
     const page = (pages[index] ??= { row, entryCount: 0 });
     page.entryCount = Math.max(page.entryCount, end);
   }
-  let end = MAGIC.length;
+  let end = 0;
   return Array.from(pages, (page, index) => {
     if (!page) throw new DataLossError(`block: page has no rows: section=profiles page=${index}`);
     const [offset, sizeBytes] = [end, sizes?.[page.row] ?? 0];

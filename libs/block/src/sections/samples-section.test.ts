@@ -5,7 +5,7 @@ import { ProfileMerger, type ProfileColumns } from "@hearth/profile";
 import { buildProfileColumns, PageCollector, sketchRows, type RowSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import { parquetMetadata, parquetReadObjects } from "hyparquet";
+import { parquetReadObjects } from "hyparquet";
 import { blockId, never, readerOf } from "../../test/support/merge-fixture.ts";
 import { DATASET_SECTIONS, decodeDataset } from "../merge/source-reader.ts";
 import { BlockWriter, fetchSections, MemoryPartSink, readSamplePages, type PageSource } from "../index.ts";
@@ -143,20 +143,29 @@ describe("pages of samples", () => {
     expect([...stored.positions.page!]).toEqual(want);
   });
 
-  it("are the row groups of a Parquet file, even if only some have spans or large values", async () => {
-    const { bytes, meta } = await store(
+  it("are Parquet files, each with only the columns that it needs", async () => {
+    const { bytes, stored } = await store(
       columnsOf([one(1n), one(1n, 9), one(2n ** 53n + 3n)], (row) => row),
       1,
     );
-    const file = bytes.slice(0, meta.sections[0]!.sizeBytes).buffer;
-    expect(parquetMetadata(file).row_groups).toHaveLength(3);
     const compressors = { ZSTD: (input: Uint8Array) => zstdDecompressSync(input) };
-    expect(await parquetReadObjects({ file, compressors })).toMatchObject([
-      { value: 1, value_high: 0, span_id_0: 0 },
-      { value: 1, value_high: 0, span_id_0: 9 },
-      { value: 3, value_high: 2, span_id_0: 0 },
+    const files = stored.pages.map(({ offset, sizeBytes }) => bytes.slice(offset, offset + sizeBytes).buffer);
+    const stack = { stacktrace_delta: expect.any(Number) };
+    expect(await Promise.all(files.map((file) => parquetReadObjects({ file, compressors })))).toEqual([
+      [{ ...stack, value: 1 }],
+      [expect.objectContaining({ value: 1, span_id_0: 9 })],
+      [{ ...stack, value: 3, value_high: 2 }],
     ]);
   });
+
+  it.each([2n ** 16n - 1n, 2n ** 16n, 2n ** 31n - 1n, 2n ** 31n, 2n ** 52n - 1n, 2n ** 63n - 1n])(
+    "keep the value %s exactly",
+    async (value) => {
+      const columns = columnsOf([samplesOf("ab", [1n, value])]);
+      const got = await read(await store(columns), [0]);
+      expect(sketchRows({ ...columns, ...got })).toEqual(sketchRows(columns));
+    },
+  );
 
   it.each([{ selected: [1] }, { selected: [0, 1] }])(
     "are fetched in one request: $selected",
@@ -184,6 +193,18 @@ describe("pages of samples", () => {
     expect(await read({ ...source, reader }, [0, 1, 2])).toEqual(await read(source, [0, 1, 2]));
     expect(await read({ ...source, reader, direct: reader }, [0, 2])).toEqual(await read(source, [0, 2]));
     await expect(read({ ...source, reader, direct: reader }, [1])).rejects.toThrow(DataLossError);
+  });
+
+  it("never reach the Parquet library if any byte is changed", async () => {
+    const source = await threePages();
+    for (let at = 0; at < source.meta.sections[0]!.sizeBytes; at++) {
+      const corrupt = source.bytes.slice();
+      corrupt[at]! ^= 0x40;
+      const reader = readerOf(corrupt);
+      await expect(read({ ...source, reader, direct: reader }, [0, 1, 2])).rejects.toThrow(
+        "section is corrupt",
+      );
+    }
   });
 
   it("are rejected if they refer to an unknown stack trace", async () => {

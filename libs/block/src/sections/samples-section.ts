@@ -1,15 +1,14 @@
 /**
- * The `samples` section is a Parquet file whose row groups are the dataset's pages. The `profiles`
- * section says where each page lies and where each row's samples lie in it, so a reader needs
- * neither the file's footer nor any other page. A row, here, is what one profile has for one
- * series. The Parquet rows of a page are called entries, and rows with equal samples share them
- * (see `samples-writer.ts`).
+ * The `samples` section is a sequence of pages, each of which is a complete Parquet file. The
+ * `profiles` section says where each page lies and where each row's samples lie in it, so a reader
+ * needs no other page. A row, here, is what one profile has for one series. The Parquet rows of a
+ * page are called entries, and rows with equal samples share them (see `samples-writer.ts`).
  */
 import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import type { SampleColumns, SamplePage } from "@hearth/profile";
-import { asUint32, float64, idColumns, int32, joinIds, asInt32 } from "../codec/parquet-columns.ts";
-import { decodeRowGroup, onlyRowGroup, type ColumnType } from "../codec/parquet-reader.ts";
+import { asUint32, float64, idColumns, int32, joinIds, asInt32, widened } from "../codec/parquet-columns.ts";
+import { decodeParquet } from "../codec/parquet-reader.ts";
 import type { ParquetColumn } from "../codec/parquet-writer.ts";
 import type { StoredRows } from "./profiles-section.ts";
 
@@ -22,7 +21,6 @@ export interface PagedDataset {
 /** A page whose checksum has been verified, and the rows that are wanted from it, ascending. */
 export interface StoredPage {
   readonly page: number;
-  /** The row group, or the whole section if the dataset has only one page. */
   readonly bytes: Uint8Array;
   readonly selected: Uint32Array;
 }
@@ -39,7 +37,7 @@ export const NO_SAMPLES: SampleColumns = {
 export function pageColumns({ stacktrace, value, spanId, traceId }: SampleColumns): ParquetColumn[] {
   const columns: ParquetColumn[] = [
     { name: "stacktrace_delta", data: asInt32(stacktrace), encoding: "BYTE_STREAM_SPLIT" },
-    { name: "value", data: value.low, encoding: "DICTIONARY_OR_SPLIT" },
+    valueColumn(value.low),
   ];
   if (value.high) columns.push({ name: "value_high", data: value.high, encoding: "RLE_DICTIONARY" });
   if (spanId) columns.push(...idColumns("span_id", spanId, 2, "RLE_DICTIONARY"));
@@ -48,19 +46,15 @@ export function pageColumns({ stacktrace, value, spanId, traceId }: SampleColumn
 }
 
 /**
- * The optional fields take 1 (`value_high`), 2 (span ID) and 4 (trace ID) columns, so the number of
- * optional columns is a bit mask of the fields that a page has.
+ * hyparquet splits and joins streams byte by byte, so integers take half the time of doubles. PLAIN
+ * is faster still, and splitting saves space only if the values are small.
  */
-function columnTypes(columnCount: number): ColumnType[] {
-  const optional = columnCount - 2;
-  const types: ColumnType[] = [
-    { name: "stacktrace_delta", type: "INT32" },
-    { name: "value", type: "DOUBLE" },
-  ];
-  if (optional & 1) types.push({ name: "value_high", type: "DOUBLE" });
-  for (let word = 0; word < (optional & 2); word++) types.push({ name: `span_id_${word}`, type: "INT32" });
-  for (let word = 0; word < (optional & 4); word++) types.push({ name: `trace_id_${word}`, type: "INT32" });
-  return types;
+function valueColumn(values: Float64Array): ParquetColumn {
+  let largest = 0;
+  for (let i = 0; i < values.length; i++) largest = Math.max(largest, values[i]!);
+  if (largest >= 2 ** 31) return { name: "value", data: values, encoding: "PLAIN" };
+  const encoding = largest < 2 ** 16 ? "BYTE_STREAM_SPLIT" : "PLAIN";
+  return { name: "value", data: new Int32Array(values), encoding };
 }
 
 /**
@@ -76,12 +70,8 @@ export function decodeSamplePage(
   firstSample: Uint32Array,
   memory: Memory,
 ): SamplePage {
-  const { rows, positions, pages } = dataset.stored;
-  const entries = decodeEntries(
-    positions.page ? bytes : onlyRowGroup(bytes),
-    pages[page]!.entryCount,
-    memory,
-  );
+  const { rows, pages } = dataset.stored;
+  const entries = decodeEntries(bytes, pages[page]!.entryCount, memory);
   let count = 0;
   for (const row of selected) {
     firstSample[row] = count;
@@ -106,12 +96,12 @@ function emptySamples(count: number, entries: SampleColumns, memory: Memory): Sa
 
 function decodeEntries(bytes: Uint8Array, count: number, memory: Memory): SampleColumns {
   if (count === 0) return NO_SAMPLES;
-  const columns = decodeRowGroup(bytes, { section: "samples", rowCount: count, columnTypes }, memory);
+  const columns = decodeParquet(bytes, { section: "samples", rowCount: count, memory });
   const high = columns.has("value_high") ? float64(columns, "value_high") : undefined;
   return {
     count,
     stacktrace: asUint32(int32(columns, "stacktrace_delta")),
-    value: { low: float64(columns, "value"), high },
+    value: { low: widened(columns, "value", memory), high },
     spanId: columns.has("span_id_0") ? joinIds(columns, "span_id", 2, memory) : undefined,
     traceId: columns.has("trace_id_0") ? joinIds(columns, "trace_id", 4, memory) : undefined,
   };

@@ -11,12 +11,12 @@ import {
 import { finish, mix } from "@hearth/symbols";
 
 import type { ByteSink } from "../byte-sink.ts";
-import { ParquetFile } from "../codec/parquet-writer.ts";
+import { encodeParquet } from "../codec/parquet-writer.ts";
 import { IdsWriter } from "./ids-section.ts";
 import type { PageExtent, StoredRows } from "./profiles-section.ts";
 import { pageColumns } from "./samples-section.ts";
 
-/** A page (row group) ends with the profile that brings it to this many values, 1.5 MB decoded. */
+/** A page ends with the profile that brings it to this many values, 1.5 MB decoded. */
 export const PAGE_VALUES = 1 << 17;
 /** A page with this many times the usual number of values ends even within a profile. */
 const MAX_OVERSIZE = 4;
@@ -30,7 +30,7 @@ export class SamplesWriter {
   readonly ids = new IdsWriter();
   readonly #memory: Memory;
   readonly #pageValues: number;
-  readonly #file: ParquetFile;
+  readonly #sink: ByteSink;
   readonly #page: PageBuilder;
   readonly #pages: PageExtent[] = [];
   #fields: Uint32Array;
@@ -43,7 +43,7 @@ export class SamplesWriter {
   constructor(sink: ByteSink, memory: Memory, pageValues = PAGE_VALUES) {
     this.#memory = memory;
     this.#pageValues = pageValues;
-    this.#file = new ParquetFile(sink);
+    this.#sink = sink;
     this.#page = new PageBuilder(memory);
     this.#fields = memory.uint32(0);
     this.#divisors = memory.float64(0);
@@ -80,7 +80,6 @@ export class SamplesWriter {
    */
   finish(rows: RowColumns, keys?: Uint32Array): StoredRows {
     this.#endPage();
-    this.#file.finish();
     const column = (field: number): Uint32Array => {
       const values = this.#memory.uint32(rows.count);
       for (let row = 0; row < rows.count; row++)
@@ -133,14 +132,17 @@ export class SamplesWriter {
   #endPage(): void {
     const entries = this.#page.drain();
     this.ids.addPage(entries);
-    const { offset, bytes } = this.#file.addRowGroup(pageColumns(entries));
+    const bytes = encodeParquet(pageColumns(entries));
+    const previous = this.#pages.at(-1);
+    const offset = previous ? previous.offset + previous.sizeBytes : 0;
     this.#pages.push({ offset, sizeBytes: bytes.length, crc: crc32(bytes), entryCount: entries.count });
+    this.#sink.write(bytes);
     this.#valueCount = 0;
   }
 }
 
 /*
- * A page is a Parquet row group of samples. A row (what one profile has for one series) takes a
+ * A page is a Parquet file of samples. A row (what one profile has for one series) takes a
  * range of the page's entries, and several rows can share one. The sample types of a profile
  * usually have the same stack traces, and often their values are multiples of each other: 3 samples
  * at 10 ms each are 30 ms of CPU time. So values are divided by their row's greatest common

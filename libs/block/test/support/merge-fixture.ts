@@ -73,7 +73,7 @@ function sorted(columns: ProfileColumns): ProfileColumns {
 
 function emptySegment(number: number): StoredBlock {
   const times = { minTimeMs: 0, maxTimeMs: 0 };
-  const meta = { ...IDENTITY, ...times, id: blockId(number), formatVersion: 5, sizeBytes: 0, datasets: [] };
+  const meta = { ...IDENTITY, ...times, id: blockId(number), formatVersion: 6, sizeBytes: 0, datasets: [] };
   return { meta, bytes: new Uint8Array(0) };
 }
 

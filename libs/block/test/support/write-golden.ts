@@ -5,7 +5,7 @@ import { encodeProfileColumns } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import { BLOCK_FORMATS, buildSegment, rollupPeriodOf } from "../../src/index.ts";
 import { downsampledBlock, rollupOf } from "./downsampled.ts";
-import { evenRows, goldenRows, repeatedRows, sharedRows, pastDaySources } from "./golden-rows.ts";
+import { evenRows, goldenRows, placedRows, repeatedRows, sharedRows, pastDaySources } from "./golden-rows.ts";
 import { blockId, blockOf, merge, type StoredBlock } from "./merge-fixture.ts";
 import { readBlockMeta } from "./read-block-meta.ts";
 import { kindOfLevel } from "../../src/block-kind.ts";
@@ -45,6 +45,7 @@ const fiveMinutes = await merged([pastDaySource], 5);
 const copied = downsampledBlock(evenRows, 1);
 const blocks = {
   copied,
+  places: downsampledBlock(placedRows, 1),
   rollup: (await rollupOf([copied], rollupPeriodOf(kindOfLevel(8), copied.meta.minTimeMs)!))!,
   "large-sums": await levelTwo(repeatedRows["acme"]!),
   segment: segment(sharedRows["acme"]!),

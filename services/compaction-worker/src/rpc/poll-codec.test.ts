@@ -133,7 +133,7 @@ describe("decodePollResponse", () => {
           sources: [output],
           deletions: { list: [deletion], upTo: 9, isRewrite: true },
           targetKind: undefined,
-          maxFormatVersion: 5,
+          maxFormatVersion: 6,
         },
         {
           type: "compaction",
@@ -143,7 +143,7 @@ describe("decodePollResponse", () => {
           sources: [],
           deletions: { list: [], upTo: 0, isRewrite: false },
           targetKind: DAILY,
-          maxFormatVersion: 5,
+          maxFormatVersion: 6,
         },
         {
           type: "object removal",
@@ -160,7 +160,7 @@ describe("decodePollResponse", () => {
   });
 
   it("does not start a job with a source of a newer format", () => {
-    const sources = [{ ...blockMetaToWire(output), formatVersion: 6 }];
+    const sources = [{ ...blockMetaToWire(output), formatVersion: 7 }];
     const response = create(PollJobsResponseSchema, { compactions: [{ claim: wireClaim, sources }] });
     expect(decodePollResponse(response)).toMatchObject({
       jobs: [],

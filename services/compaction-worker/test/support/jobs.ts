@@ -5,7 +5,7 @@ import { type CompactionJob, failure, type JobClaim, type ObjectRemovalJob } fro
 /** Builds block metadata for a test. By default, the block has no datasets. */
 export function blockMeta(sketch: Partial<BlockMeta> & { readonly id: string }): BlockMeta {
   return {
-    formatVersion: 5,
+    formatVersion: 6,
     tenant: (sketch.kind ?? SEGMENT).type === "segment" ? "" : "acme",
     shard: 1,
     kind: SEGMENT,
@@ -27,7 +27,7 @@ export function compaction(claim: JobClaim, sketch: Partial<CompactionJob> = {})
     kind: SEGMENT,
     sources: [blockMeta({ id: "A" })],
     deletions,
-    maxFormatVersion: 5,
+    maxFormatVersion: 6,
     ...sketch,
   };
 }

@@ -88,8 +88,8 @@ describe("the digest of a state", () => {
   it("is the same in all programs of one version", () => {
     const state = stateAfter({}, { id: second, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({
-      version: 15,
-      digest: "e39ce59d00bee7ea",
+      version: 16,
+      digest: "6609d624d264a17b",
     });
   });
 });

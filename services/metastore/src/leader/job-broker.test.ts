@@ -219,7 +219,7 @@ describe("a poll for jobs", () => {
     expect((await fixture.poll()).deletions).toMatchObject([{ objects: [{ shard: 1 }] }]);
   });
 
-  it.each([4, 6])("is not logged if it reports an output of format %i", async (formatVersion) => {
+  it.each([5, 7])("is not logged if it reports an output of format %i", async (formatVersion) => {
     const fixture = new Fixture();
     const outcome = { case: "compacted" as const, value: { outputs: [{ formatVersion }] } };
     const request = create(PollJobsRequestSchema, {

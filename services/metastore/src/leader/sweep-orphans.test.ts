@@ -174,7 +174,7 @@ describe("a sweep", () => {
     expect(await fixture.sweep()).toEqual({ ...NOTHING, objectCount: 4 });
   });
 
-  it.each([4, 6])("leaves blocks of format %i alone, but notes a corrupt segment", async (formatVersion) => {
+  it.each([5, 7])("leaves blocks of format %i alone, but notes a corrupt segment", async (formatVersion) => {
     const fixture = await Fixture.old();
     const corrupt = { ...fixture.segment(), bytes: new Uint8Array(50) };
     const others = [fixture.segment(), fixture.output(corrupt)].map(({ meta }) =>

@@ -25,9 +25,9 @@ import { decisionFromWire, decisionToWire } from "../compaction/decision-codec.t
  * effects, and adding to the digest (the hash of the state that nodes compare).
  * `recorded-log.test.ts` notices such changes. A change in `planning/` never needs a new version.
  */
-export const STATE_VERSION = 15;
+export const STATE_VERSION = 16;
 /** The state versions whose commands this build can encode and apply. A number is never reused. */
-export const STATE_VERSIONS: VersionRange = { oldest: 15, newest: STATE_VERSION };
+export const STATE_VERSIONS: VersionRange = { oldest: 16, newest: STATE_VERSION };
 /**
  * The maximum size of an encoded command. The limit is checked before a command is proposed, and
  * again when it is applied.

@@ -72,7 +72,7 @@ export function dataset(fields: Partial<DatasetMeta> = {}): DatasetMeta {
 export function block(id: string, fields: Partial<BlockMeta> = {}): BlockMeta {
   const datasets = fields.datasets ?? [dataset()];
   return {
-    formatVersion: 5,
+    formatVersion: 6,
     id,
     tenant: "",
     shard: 1,

@@ -26,7 +26,7 @@ export function mergedBlocks(sources: readonly BlockMeta[], random: Random): Blo
     };
     const { minTimeMs, maxTimeMs } = merged;
     return {
-      formatVersion: 5,
+      formatVersion: 6,
       id: ulidAt(newestMs, random),
       tenant,
       shard: sources[0]!.shard,

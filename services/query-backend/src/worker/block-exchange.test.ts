@@ -6,7 +6,7 @@ import { BlockReceiver, BlockSender } from "./block-exchange.ts";
 
 function block(id: number, offsets: readonly number[]): BlockMeta {
   return {
-    formatVersion: 5,
+    formatVersion: 6,
     id: `block-${id}`,
     tenant: "",
     shard: 1,

@@ -84,7 +84,7 @@ describe("CorruptBlocks", () => {
   });
 
   it("lists a block until its object is intact, and reads each version of it only once", async () => {
-    const bytes = readFileSync("libs/block/test/golden/merged-v5.bin");
+    const bytes = readFileSync("libs/block/test/golden/merged-v6.bin");
     const read = async (offset: number, length: number) => bytes.subarray(offset, offset + length);
     const { meta } = await fetchBlockMeta({ read }, { id: "", sizeBytes: bytes.length }, signal);
     const wire = blockMetaToWire(meta);

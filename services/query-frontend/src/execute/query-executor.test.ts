@@ -382,7 +382,7 @@ describe("QueryExecutor.run", () => {
 
   it("counts fetched bytes by tenant", async () => {
     const test = testFrontend();
-    const meta = blockMeta({ formatVersion: 5, stringTable: [""] });
+    const meta = blockMeta({ formatVersion: 6, stringTable: [""] });
     for (const section of meta.datasets[0]!.sections) section.codec = SectionCodec.NONE;
     const packedBlocks = packBlockMeta(blockMetaFromWire(meta));
     test.metastore.queryMetadata = async () => create(QueryMetadataResponseSchema, { packedBlocks });

@@ -25,7 +25,7 @@ describe("a planned block", () => {
     ];
     const metas = ["a", "b"].map((id) => ({
       id,
-      formatVersion: 5,
+      formatVersion: 6,
       tenant: "",
       shard: 1,
       kind: SEGMENT,

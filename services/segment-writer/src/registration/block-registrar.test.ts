@@ -24,14 +24,14 @@ describe("BlockRegistrar", () => {
   });
 
   it("starts with the block format that all versions read, and then follows the metastore", async () => {
-    const responses = [0, 6, 0, 5];
+    const responses = [0, 7, 0, 6];
     const { registrar } = harness(responses.map((blockFormat) => ({ blockFormat })));
     const formats = [registrar.blockFormat];
     for (const call of responses.keys()) {
       await registrar.register(...block(`block-${call}`));
       formats.push(registrar.blockFormat);
     }
-    expect(formats).toEqual([5, 5, 6, 6, 5]);
+    expect(formats).toEqual([6, 6, 7, 7, 6]);
   });
 
   it("combines blocks that arrive together or during a proposal", async () => {

@@ -80,7 +80,7 @@ function buildText({ id, shard, datasets }: SegmentInput): BuiltSegment {
 /** Returns the packed metadata of an empty segment, which is a little larger than `sizeBytes`. */
 export function packedMetaOf(id: string, sizeBytes = 0): Uint8Array {
   const place = { id, tenant: "", shard: 1, kind: SEGMENT, sizeBytes: 0, createdBy: "w".repeat(sizeBytes) };
-  return packBlockMeta({ ...place, formatVersion: 5, minTimeMs: 0, maxTimeMs: 0, datasets: [] });
+  return packBlockMeta({ ...place, formatVersion: 6, minTimeMs: 0, maxTimeMs: 0, datasets: [] });
 }
 
 export function blockIdsOf({ packedBlocks }: AddBlocksRequest): string[] {

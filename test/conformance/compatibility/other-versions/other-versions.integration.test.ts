@@ -16,7 +16,7 @@ import { temporaryFolder, type TemporaryFolder } from "../../../support/temporar
 
 const TIMEOUT_MS = 60_000;
 const OLDER_FILES = /directory \S+raft was written by an older version .*empty folders/u;
-const OLDER_BLOCK = /block blocks\S+ was written by an older version .*version=2 supported=5/u;
+const OLDER_BLOCK = /block blocks\S+ was written by an older version .*version=2 supported=6/u;
 
 let folder: TemporaryFolder;
 beforeEach(async () => {
@@ -82,7 +82,7 @@ describe("the data of another version", () => {
     {
       name: "a server that has only blocks of format 4",
       prepare: keepOnlyBlocksOfFormat4,
-      want: /block blocks\S+ was written by an older version .*version=4 supported=5/u,
+      want: /block blocks\S+ was written by an older version .*version=4 supported=6/u,
     },
     {
       name: "a server that is too old",

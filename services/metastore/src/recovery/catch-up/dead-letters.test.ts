@@ -101,7 +101,7 @@ async function put(objects: readonly { readonly key: string; readonly bytes: Uin
 }
 
 describe("a dead letter", () => {
-  it.each([4, 6])("stays where it is if its block has format %i", async (formatVersion) => {
+  it.each([5, 7])("stays where it is if its block has format %i", async (formatVersion) => {
     const other = blockObject(id, { formatVersion });
     await put([other, { key: letterKey, bytes: encodeBlockMeta(other.meta) }]);
     const { deadLetters, completeness, events } = setUp([], objectStore);

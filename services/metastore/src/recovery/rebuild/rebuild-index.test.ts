@@ -51,14 +51,14 @@ describe("a rebuilt index", () => {
   });
 
   it.each([
-    { formatVersion: 4, kind: SEGMENT, tenant: "", want: /an older version.*version=4 supported=5/u },
+    { formatVersion: 5, kind: SEGMENT, tenant: "", want: /an older version.*version=5 supported=6/u },
     {
-      formatVersion: 6,
+      formatVersion: 7,
       kind: kindOfLevel(1),
       tenant: "acme",
-      want: /a newer version.*version=6 supported=5/u,
+      want: /a newer version.*version=7 supported=6/u,
     },
-    { formatVersion: 5, kind: kindOfLevel(7), tenant: "acme", want: /block.bin is a summary.*delete it/u },
+    { formatVersion: 6, kind: kindOfLevel(7), tenant: "acme", want: /block.bin is a summary.*delete it/u },
   ])("stops at a block of format $formatVersion, kind $kind.type", async ({ want, ...fields }) => {
     await putObjects(run.bucket, [blockObject(ulidAt(START_MS, seededRandom(1)), fields)]);
     await expect(run.rebuild()).rejects.toThrow(want);

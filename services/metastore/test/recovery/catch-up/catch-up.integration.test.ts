@@ -166,7 +166,7 @@ describe("an older copy of a metastore's disk", () => {
 
   it("warns for as long as the bucket has a recent block of a newer format", async () => {
     await store((await restart("disk")).nodes, early);
-    await putObjects(bucket, [blockObject(late.meta.id, { ...late.meta, formatVersion: 6 })]);
+    await putObjects(bucket, [blockObject(late.meta.id, { ...late.meta, formatVersion: 7 })]);
     const node = await restart("disk");
     expect(await node.query.queryMetadata(EVERYTHING)).toMatchObject(WARNING);
     await putObjects(bucket, [late]);

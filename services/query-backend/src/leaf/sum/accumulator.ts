@@ -12,7 +12,7 @@ export interface Accumulator {
   readonly needs: Needs;
   /**
    * Adds a dataset. If the query reads samples and selects any profiles, this is called once for
-   * each page (Parquet row group) of the samples. Returns the number of samples read.
+   * each page (Parquet file) of the samples. Returns the number of samples read.
    */
   add?(selection: Selection): number;
   /** Called after the last page of a dataset. */

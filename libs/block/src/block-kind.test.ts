@@ -10,7 +10,7 @@ describe("a stored level", () => {
     { storedLevel: 4, type: "daily" },
     { storedLevel: 5, type: "downsampled", resolutionMs: 5 * MINUTE_MS, name: "5m" },
     { storedLevel: 6, type: "downsampled", resolutionMs: HOUR_MS, name: "1h" },
-    { storedLevel: 7, type: "retired" },
+    { storedLevel: 7, type: "invalid" },
     { storedLevel: 8, type: "rollup", periodMs: HOUR_MS },
     { storedLevel: 9, type: "rollup", periodMs: 4 * HOUR_MS },
     { storedLevel: 10, type: "rollup", periodMs: DAY_MS },

@@ -16,8 +16,6 @@ export type BlockKind =
   | Kind<"daily">
   | DownsampledKind
   | RollupKind
-  /** A summary of other blocks, which only Hearth before 0.1.0 wrote. It has no data of its own. */
-  | Kind<"retired">
   /** No version of Hearth may use this number. */
   | Kind<"invalid">;
 
@@ -87,7 +85,7 @@ const BY_STORED_LEVEL: readonly BlockKind[] = [
   ...[1, 2, MAX_LEVEL].map((level): BlockKind => ({ type: "merged", storedLevel: level, level })),
   DAILY,
   ...DOWNSAMPLED_KINDS,
-  { type: "retired", storedLevel: 7 },
+  { type: "invalid", storedLevel: 7 },
   ...ROLLUP_KINDS,
   ...[11, 12, 13, 14, 15].map((storedLevel): BlockKind => ({ type: "rollup", storedLevel, periodMs: 0 })),
 ];

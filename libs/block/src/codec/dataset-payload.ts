@@ -16,11 +16,8 @@ export type DatasetCounts = Pick<
 
 export type DatasetPayload = DatasetCounts & Reach & Pick<DatasetMeta, "sections">;
 
-/**
- * Kinds and codecs are stored as indexes into these lists, so add new ones only at the end.
- * `retired` holds the place of a kind that is no longer used. Readers skip such sections.
- */
-const SECTION_KINDS: readonly (SectionKind | "retired")[] = [
+/** Kinds and codecs are stored as indexes into these lists, so add new ones only at the end. */
+const SECTION_KINDS: readonly SectionKind[] = [
   "series",
   "profiles",
   "names",
@@ -28,8 +25,6 @@ const SECTION_KINDS: readonly (SectionKind | "retired")[] = [
   "symbols",
   "rows",
   "batches",
-  "retired",
-  "retired",
   "subsamples",
   "retained",
   "minutes",
@@ -70,10 +65,7 @@ export function encodePayload(dataset: DatasetMeta, out: ByteWriter): void {
  */
 export function decodePayload(bytes: ByteReader, datasetOffset: number): DatasetPayload {
   const sections: Section[] = [];
-  for (let left = bytes.integer(); left > 0; left--) {
-    const section = decodeSection(bytes, datasetOffset);
-    if (section) sections.push(section);
-  }
+  for (let left = bytes.integer(); left > 0; left--) sections.push(decodeSection(bytes, datasetOffset));
   const counts = readCounts(bytes);
   const [rateReachMs, gaugeReachMs] = [bytes.integer(), bytes.integer()];
   if (Math.max(rateReachMs, gaugeReachMs) > MAX_COUNT)
@@ -108,7 +100,7 @@ function readCounts(bytes: ByteReader): DatasetCounts {
   return { seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes };
 }
 
-function decodeSection(bytes: ByteReader, datasetOffset: number): Section | undefined {
+function decodeSection(bytes: ByteReader, datasetOffset: number): Section {
   const kind = SECTION_KINDS[bytes.integer()];
   const offset = datasetOffset + bytes.integer();
   const sizeBytes = bytes.integer();
@@ -116,5 +108,5 @@ function decodeSection(bytes: ByteReader, datasetOffset: number): Section | unde
   const crc = bytes.uint32();
   const codec = SECTION_CODECS[bytes.integer()];
   if (!kind || !codec) throw new DataLossError("block: a dataset has an unknown section");
-  return kind === "retired" ? undefined : { kind, offset, sizeBytes, rawSizeBytes, crc, codec };
+  return { kind, offset, sizeBytes, rawSizeBytes, crc, codec };
 }

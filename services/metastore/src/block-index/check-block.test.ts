@@ -31,6 +31,7 @@ describe("blockRejection", () => {
     { block: block("01J"), want: "the id is not a ulid" },
     { block: block(id.toLowerCase()), want: "the id is not a ulid" },
     { block: block(id, { shard: 0 }), want: "the shard is out of range" },
+    { block: block(id, { kind: kindOfLevel(7) }), want: "the level is out of range" },
     { block: block(id, { kind: kindOfLevel(16) }), want: "the level is out of range" },
     ...[0, 5, 7].map((formatVersion) => ({
       block: block(id, { formatVersion }),

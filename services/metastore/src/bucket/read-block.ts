@@ -1,7 +1,6 @@
 import { DataLossError, UnsupportedVersionError, FailedPreconditionError } from "@hearth/errors";
 import { type BlockMeta, fetchBlockMeta } from "@hearth/block";
 import {
-  blockObjectKey,
   ObjectUnreadableError,
   parseObjectKey,
   ObjectNotFoundError,
@@ -72,12 +71,6 @@ export function metaRejection(
   if (meta.sizeBytes !== object.sizeBytes) {
     const reason = `the size in the metadata is wrong: object_bytes=${object.sizeBytes} metadata_bytes=${meta.sizeBytes}`;
     return { kind: "corrupt", reason };
-  }
-  if (meta.kind.type === "retired") {
-    const reason =
-      `the object ${blockObjectKey(meta)} is a summary from an older version of Hearth, which this build cannot read. ` +
-      "It only repeats other blocks: delete it, and try again";
-    return { kind: "unsupported", reason };
   }
   const invalid = blockRejection(meta);
   return invalid === undefined ? undefined : { kind: "invalid", reason: invalid };

@@ -58,7 +58,6 @@ describe("a rebuilt index", () => {
       tenant: "acme",
       want: /a newer version.*version=7 supported=6/u,
     },
-    { formatVersion: 6, kind: kindOfLevel(7), tenant: "acme", want: /block.bin is a summary.*delete it/u },
   ])("stops at a block of format $formatVersion, kind $kind.type", async ({ want, ...fields }) => {
     await putObjects(run.bucket, [blockObject(ulidAt(START_MS, seededRandom(1)), fields)]);
     await expect(run.rebuild()).rejects.toThrow(want);

@@ -214,6 +214,7 @@ function combinedNeeds(all: readonly Needs[], { queries }: LeafRequest): Needs {
     ...(all.length === 1 && { ...all[0], ids: idLookupOf(queries[0]!, Boolean(all[0]!.calls)) }),
     rows: all.some((needs) => needs.rows),
     samples: all.some((needs) => needs.samples),
+    ignoresSpans: all.every((needs) => needs.ignoresSpans),
     calls: all.some((needs) => needs.calls),
     symbols: all.some((needs) => needs.symbols),
   };

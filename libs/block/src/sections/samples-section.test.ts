@@ -185,6 +185,15 @@ describe("pages of samples", () => {
     },
   );
 
+  it("can be read without their span and trace IDs", async () => {
+    const source = await store(columnsOf([one(1n, 1), one(4n, 2)]));
+    const { rows, samples } = await read(source, [0, 1]);
+    expect(await read({ ...source, ignoresSpans: true }, [0, 1])).toEqual({
+      rows,
+      samples: { ...samples, spanId: undefined, traceId: undefined },
+    });
+  });
+
   it("are checked alone, and read once more if they seem corrupt", async () => {
     const source = await threePages();
     const corrupt = source.bytes.slice();

@@ -16,6 +16,8 @@ import type { StoredRows } from "./profiles-section.ts";
 export interface PagedDataset {
   readonly stored: StoredRows;
   readonly stacktraceCount: number;
+  /** Whether to leave out span and trace IDs, which take most of the time if a page has them. */
+  readonly ignoresSpans?: boolean | undefined;
 }
 
 /** A page whose checksum has been verified, and the rows that are wanted from it, ascending. */
@@ -32,6 +34,8 @@ export const NO_SAMPLES: SampleColumns = {
   spanId: undefined,
   traceId: undefined,
 };
+
+const ID_COLUMNS = ["span_id_0", "span_id_1", "trace_id_0", "trace_id_1", "trace_id_2", "trace_id_3"];
 
 /** Returns the Parquet columns for the entries of a page, whose stack traces are delta-encoded. */
 export function pageColumns({ stacktrace, value, spanId, traceId }: SampleColumns): ParquetColumn[] {
@@ -71,7 +75,8 @@ export function decodeSamplePage(
   memory: Memory,
 ): SamplePage {
   const { rows, pages } = dataset.stored;
-  const entries = decodeEntries(bytes, pages[page]!.entryCount, memory);
+  const skipped = dataset.ignoresSpans ? ID_COLUMNS : [];
+  const entries = decodeEntries(bytes, { count: pages[page]!.entryCount, skipped }, memory);
   let count = 0;
   for (const row of selected) {
     firstSample[row] = count;
@@ -94,9 +99,13 @@ function emptySamples(count: number, entries: SampleColumns, memory: Memory): Sa
   };
 }
 
-function decodeEntries(bytes: Uint8Array, count: number, memory: Memory): SampleColumns {
+function decodeEntries(
+  bytes: Uint8Array,
+  { count, skipped }: { count: number; skipped: readonly string[] },
+  memory: Memory,
+): SampleColumns {
   if (count === 0) return NO_SAMPLES;
-  const columns = decodeParquet(bytes, { section: "samples", rowCount: count, memory });
+  const columns = decodeParquet(bytes, { section: "samples", rowCount: count, skipped, memory });
   const high = columns.has("value_high") ? float64(columns, "value_high") : undefined;
   return {
     count,

@@ -34,6 +34,8 @@ export interface Needs {
   readonly buildsOwnCalls?: boolean;
   /** Whether the query only tests stacks for functions, so equal stacks need not be merged. */
   readonly onlyMatchesStacks?: boolean;
+  /** Whether the query can do without the span and trace IDs of samples. */
+  readonly ignoresSpans?: boolean | undefined;
   /** Whether the query needs `Selection.stacks`. */
   readonly symbols?: boolean;
 }

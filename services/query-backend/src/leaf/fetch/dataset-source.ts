@@ -11,6 +11,7 @@ import {
   decodeSummedRows,
   decodeSymbols,
   decodeTotals,
+  type PageSource,
   extentsOfPages,
   extentsOfSections,
   fetchPagesWithIds,
@@ -294,11 +295,11 @@ export class DatasetSource {
    * Fetches the samples of a small dataset now, and those of a large one while they are iterated.
    * A page is decoded when it is asked for, and is only valid until the next one is.
    *
-   * @param stacktraceCount - is used to validate the samples.
+   * @param decoding.stacktraceCount - is used to validate the samples.
    */
   async samplePages(
     selected: Uint32Array,
-    stacktraceCount: number,
+    decoding: Pick<PageSource, "stacktraceCount" | "ignoresSpans">,
     signal: AbortSignal,
   ): Promise<Pages<SamplePage>> {
     if (isUnmerged(this.meta)) {
@@ -308,7 +309,7 @@ export class DatasetSource {
     const stored = await this.#storedRows(signal);
     const wanted = this.#wantedPages;
     const reader = this.#cachesSamples(stored) ? await this.#cachedSamples(signal) : this.reader;
-    const source = { block: this.blockId, meta: this.meta, stored, stacktraceCount };
+    const source = { block: this.blockId, meta: this.meta, stored, ...decoding };
     return scanPages({ ...source, reader, direct: this.reader.direct, wanted }, selected, signal);
   }
 

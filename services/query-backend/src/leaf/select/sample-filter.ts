@@ -51,7 +51,11 @@ export class SampleFilter {
     if (frameFilter) this.#tests.push(...frameTests(frameFilter, tables));
     if (this.selector.withoutIdle && (!use.sumsRows || hasSpans || this.#tests.length > 0))
       this.#threads = StackMatcher.threadStates(tables);
-    this.needs = { samples: hasSpans, calls: this.#tests.length > 0 || this.#threads !== undefined };
+    this.needs = {
+      samples: hasSpans,
+      ignoresSpans: !hasSpans,
+      calls: this.#tests.length > 0 || this.#threads !== undefined,
+    };
     this.dropsSamples = readsSamples(this.needs);
   }
 

@@ -154,7 +154,7 @@ export async function decodeStacks(
     return read;
   const lookup = "lookup" in read ? read.lookup : await findResult(source, selection, plan, signal);
   if (lookup?.found) return { ...read, lookup };
-  return { ...read, lookup, pages: await readPages(source, selection, plan.stacks, signal) };
+  return { ...read, lookup, pages: await readPages(source, selection, plan, signal) };
 }
 
 async function selectSingleRows(
@@ -215,7 +215,7 @@ export async function findResult(
 export async function readPages(
   source: DatasetSource,
   selection: Selection,
-  stacks: DatasetStacks,
+  { stacks, needs: { ignoresSpans } }: ReadPlan,
   signal: AbortSignal,
 ): Promise<Pages<Selection>> {
   const { sampling } = source;
@@ -228,8 +228,8 @@ export async function readPages(
   ]);
   if (subsampled) return pageIn(arena, { ...selection, ...numbered, ...subsampled }, stacks);
   const numberOf = (numbered.calls ?? numbered.stacks)?.numberOf;
-  const count = numberOf?.length ?? source.meta.stacktraceCount;
-  const pages = await source.samplePages(selection.selected, count, signal);
+  const stacktraceCount = numberOf?.length ?? source.meta.stacktraceCount;
+  const pages = await source.samplePages(selection.selected, { stacktraceCount, ignoresSpans }, signal);
   return selectedPages(pages, { ...selection, ...numbered }, sampling);
 }
 

@@ -49,7 +49,7 @@ export class LeafSums {
     read: SelectedRows,
     signal: AbortSignal,
   ): Promise<void> {
-    const { needs, results, stacks } = this.#plan;
+    const { needs, results } = this.#plan;
     const { index, rows, selected: withDuplicates } = read.selection;
     const selected =
       rows && needs.rows && !source.isRollup
@@ -70,7 +70,7 @@ export class LeafSums {
       return;
     }
     const isReadAhead = read.pages && selected.length === withDuplicates.length;
-    const pages = isReadAhead ? read.pages : await readPages(source, selection, stacks, signal);
+    const pages = isReadAhead ? read.pages : await readPages(source, selection, this.#plan, signal);
     const [result] = await this.#addPages(selection, pages, signal);
     // A failed symbolization changes `symbolizationKey`. The result then lacks function names, and
     // must not be cached under the original key.

@@ -39,6 +39,7 @@ export function timeSeriesAccumulator(
       rows: true,
       onlyTotals: !filter.dropsSamples && !readsSpans && !hasFunctions,
       samples: filter.dropsSamples || readsSpans,
+      ignoresSpans: filter.needs.ignoresSpans && !readsSpans,
       calls: filter.needs.calls || hasFunctions,
       onlyMatchesStacks: hasFunctions,
     },

@@ -61,6 +61,7 @@ export function treeAccumulator(query: TreeQuery, { tables, calls }: LeafTables)
       rows: true,
       calls: true,
       buildsOwnCalls: !filter.needs.calls,
+      ignoresSpans: filter.needs.ignoresSpans,
     },
     reducer: partials,
     matched: () => filter.matched(),

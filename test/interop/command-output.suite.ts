@@ -12,10 +12,11 @@ import { runProgram } from "../support/commands.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { HEARTH } from "../integration/cli/transcript.ts";
+import { DUCKDB_PACKAGE } from "./duckdb.ts";
 
 const TIMEOUT_MS = 600_000;
 /** These are too large to install for everybody. */
-const PACKAGES = ["@duckdb/node-api@2.0.0-r.1", "@modelcontextprotocol/inspector@2.12.0"];
+const PACKAGES = [DUCKDB_PACKAGE, "@modelcontextprotocol/inspector@2.12.0"];
 
 const folder = temporaryFolder("command-output");
 const at = (...parts: string[]): string => join(folder.path, ...parts);

@@ -129,7 +129,7 @@ function blockMeta(number: number): BlockMeta {
     optionalSections: [],
     labels: [2, 0, 1, 2, 3],
     seriesCount: 4,
-    profileCount: 100,
+    rowCount: 100,
     sampleCount: 5_000n,
     stacktraceCount: 1,
     symbolBytes: 100,

@@ -228,7 +228,7 @@ function datasetAt(timeMs: number, tenant: string, offset: number): DatasetMeta 
     })),
     labelSets: TYPES.map((type) => labelsOf(service, type)),
     seriesCount: 4,
-    profileCount: 100,
+    rowCount: 100,
     sampleCount: 5_000,
     stacktraceCount: 1,
     symbolBytes: 100,

@@ -58,7 +58,7 @@ export function datasetOf(tenant: string, rows: readonly number[], maker = ""): 
     sections: [{ kind: "profiles", offset: 0, sizeBytes, rawSizeBytes: sizeBytes, crc, codec: "none" }],
     labelSets: [],
     seriesCount: 1,
-    profileCount: rows.length,
+    rowCount: rows.length,
     sampleCount: rows.length,
     stacktraceCount: rows.length * STACKTRACES_PER_ROW,
     symbolBytes: 100,

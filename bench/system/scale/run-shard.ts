@@ -112,7 +112,7 @@ export function outputsOf(
           ([service, parts]) => ({
             tenant,
             service,
-            profileCount: sum(parts.map(({ profileCount }) => profileCount)),
+            rowCount: sum(parts.map(({ rowCount }) => rowCount)),
           }),
         ),
       }),

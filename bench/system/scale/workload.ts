@@ -22,7 +22,7 @@ export interface BlockSketch extends Pick<
   BlockMeta,
   "tenant" | "shard" | "kind" | "minTimeMs" | "maxTimeMs"
 > {
-  readonly datasets: readonly Pick<DatasetMeta, "tenant" | "service" | "profileCount">[];
+  readonly datasets: readonly Pick<DatasetMeta, "tenant" | "service" | "rowCount">[];
 }
 
 export const START_MS = Date.UTC(2026, 0, 1);
@@ -104,8 +104,8 @@ export function contentOf(
 ): BlockSketch["datasets"] {
   return streams.flatMap(({ service, profilesPerSecond }) => {
     const countAt = (timeMs: number): number => Math.floor((profilesPerSecond * (timeMs - START_MS)) / 1000);
-    const profileCount = countAt(beforeMs) - countAt(fromMs);
-    return profileCount > 0 ? [{ tenant: service.tenant, service: service.name, profileCount }] : [];
+    const rowCount = countAt(beforeMs) - countAt(fromMs);
+    return rowCount > 0 ? [{ tenant: service.tenant, service: service.name, rowCount }] : [];
   });
 }
 
@@ -121,9 +121,9 @@ function datasetOf(
     "sections" | "sizeBytes" | "labelSets" | "seriesCount" | "sampleCount" | "stacktraceCount" | "symbolBytes"
   >,
 ): DatasetMeta {
-  const power = Math.min(models.length - 1, Math.round(Math.log2(content.profileCount)));
+  const power = Math.min(models.length - 1, Math.round(Math.log2(content.rowCount)));
   const model = models[power]!;
-  const factor = content.profileCount / 2 ** power;
+  const factor = content.rowCount / 2 ** power;
   let end = content.offset;
   const sections = model.sections.map((section) => {
     const scale = GROWING.has(section.kind) ? factor : 1;

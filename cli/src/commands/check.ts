@@ -2,10 +2,10 @@ import { appendFile, readFile } from "node:fs/promises";
 import {
   inconclusive,
   NoDataError,
-  reportCheck,
+  reportGate,
   TIME_NOISE,
-  type CheckedSide,
-  type CheckReport,
+  type GateSide,
+  type GateReport,
   type Source,
 } from "@hearth/reports";
 import { InvalidArgumentError, Option } from "commander";
@@ -90,7 +90,7 @@ export function verdictOptions(defaultNoise: string): Option[] {
 
 /** Prints the result of a check, and returns the exit code. */
 export async function showVerdict(
-  checking: Promise<CheckReport>,
+  checking: Promise<GateReport>,
   { names, ...flags }: VerdictFlags & { readonly names: readonly string[] },
   context: Context,
 ): Promise<number> {
@@ -107,17 +107,17 @@ export async function showVerdict(
   return EXIT_CODES[report.data.verdict];
 }
 
-async function check(names: readonly string[], flags: Flags, context: Context): Promise<CheckReport> {
+async function check(names: readonly string[], flags: Flags, context: Context): Promise<GateReport> {
   const { aWork, bWork, maxIncrease, minShare, noise } = flags;
   const isFile = [aWork, bWork].map((work) => work && Number.isNaN(Number(work)));
   if (isFile[0] !== isFile[1])
     throw usageError("give --a-work and --b-work together, both as numbers or both as files");
   const { a, b } = await openSides(names, flags, new Sources({ ...flags, exact: true }, context));
   const sides = { a: await withWork(a, aWork, context), b: await withWork(b, bWork, context) };
-  return await reportCheck(sides, { maxIncrease, minShare, noise });
+  return await reportGate(sides, { maxIncrease, minShare, noise });
 }
 
-async function withWork(source: Source, work: string | undefined, { pathOf }: Context): Promise<CheckedSide> {
+async function withWork(source: Source, work: string | undefined, { pathOf }: Context): Promise<GateSide> {
   if (work === undefined) return { source };
   const operations = Number(work);
   if (operations > 0 && operations < Infinity) return { source, operations };

@@ -9,12 +9,12 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import {
-  type CheckReport,
+  type GateReport,
   CPU_METRIC,
   FileSource,
   NoDataError,
   parseBenchmarks,
-  reportCheck,
+  reportGate,
 } from "@hearth/reports";
 import { Argument, Option } from "commander";
 import { type Context, defineCommand, positiveInteger, usageError } from "../define-command.ts";
@@ -64,7 +64,7 @@ export const run = defineCommand<Flags>({
     showVerdict(compare([a, b], command, flags, context), { ...flags, names: [a, b] }, context),
 });
 
-async function compare(folders: Argv, command: Argv, flags: Flags, context: Context): Promise<CheckReport> {
+async function compare(folders: Argv, command: Argv, flags: Flags, context: Context): Promise<GateReport> {
   const { sequential, output, maxIncrease, minShare, noise } = flags;
   for (const folder of folders) {
     const found = await stat(context.pathOf(folder)).catch(() => undefined);
@@ -89,7 +89,7 @@ async function compare(folders: Argv, command: Argv, flags: Flags, context: Cont
     }
   }
   const [a, b] = sides.map(({ files }, i) => ({ source: new FileSource(folders[i]!, files), isPaired }));
-  return reportCheck({ a: a!, b: b! }, { maxIncrease, minShare, noise });
+  return reportGate({ a: a!, b: b! }, { maxIncrease, minShare, noise });
 }
 
 /** Returns the last core that we may use, since the first often handles the interrupts. */

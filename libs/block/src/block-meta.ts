@@ -94,7 +94,7 @@ export interface DatasetMeta {
    * unmerged dataset (see {@link isUnmerged}), all counts are sums over its batches, so they
    * include duplicates from retried pushes.
    */
-  readonly profileCount: number;
+  readonly rowCount: number;
   readonly sampleCount: number;
   /** The number of stack traces in the symbols, including those that are only callers. */
   readonly stacktraceCount: number;

@@ -94,7 +94,7 @@ describe("block", () => {
       service: "shop",
       labelSets: [[{ name: "service_name", value: "shop" }]],
       seriesCount: 1,
-      profileCount: 1,
+      rowCount: 1,
       sampleCount: 1,
     });
   });
@@ -156,12 +156,12 @@ describe("buildSegment", () => {
     {
       name: "a few batches",
       count: 15,
-      want: { formatVersion: 6, kind: "rows", profileCount: 15 },
+      want: { formatVersion: 6, kind: "rows", rowCount: 15 },
     },
     {
       name: "many batches",
       count: 16,
-      want: { formatVersion: 6, kind: "samples", profileCount: 1 },
+      want: { formatVersion: 6, kind: "samples", rowCount: 1 },
     },
   ])("stores copies of a batch unmerged, or merges them: $name", ({ count, want }) => {
     const batches = Array.from({ length: count }, () => batch);
@@ -173,9 +173,7 @@ describe("buildSegment", () => {
       formatVersion,
       datasets: [dataset],
     } = readBlockMeta(bytes);
-    expect({ formatVersion, kind: dataset!.sections[0]!.kind, profileCount: dataset!.profileCount }).toEqual(
-      want,
-    );
+    expect({ formatVersion, kind: dataset!.sections[0]!.kind, rowCount: dataset!.rowCount }).toEqual(want);
   });
 
   it.each([5, 6, 7])("writes a format that it knows if the metastore allows up to %i", (maxFormatVersion) => {

@@ -8,10 +8,10 @@ const NANOS = { row: 1000, series: 3000, value: 20, decodedStack: 80, summedStac
 
 /** Predicts the CPU time, in milliseconds, for adding up the totals of all rows. */
 export function rowsCostMs({
-  profileCount,
+  rowCount,
   seriesCount,
-}: Pick<DatasetCounts, "profileCount" | "seriesCount">): number {
-  return (NANOS.row * profileCount + NANOS.series * seriesCount) / 1e6;
+}: Pick<DatasetCounts, "rowCount" | "seriesCount">): number {
+  return (NANOS.row * rowCount + NANOS.series * seriesCount) / 1e6;
 }
 
 /**
@@ -22,7 +22,7 @@ export function rowsCostMs({
  *   estimate as `sqrt(share)`.
  */
 export function samplesCostMs(
-  { sampleCount, stacktraceCount, symbolBytes }: Omit<DatasetCounts, "profileCount" | "seriesCount">,
+  { sampleCount, stacktraceCount, symbolBytes }: Omit<DatasetCounts, "rowCount" | "seriesCount">,
   share = 1,
 ): number {
   const perStack = NANOS.decodedStack + Math.sqrt(share) * NANOS.summedStack;

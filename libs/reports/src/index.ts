@@ -1,8 +1,8 @@
 export { acceptRelease, undoAcceptance } from "./acceptances.ts";
 export { describeArrival, fetchArrivals, reportArrivals } from "./arrivals.ts";
 export { explainService, reportChanges } from "./changes.ts";
-export { inconclusive, reportCheck, TIME_NOISE, type CheckReport } from "./check.ts";
-export type { CheckedSide } from "./runs/workloads.ts";
+export { inconclusive, reportGate, TIME_NOISE, type GateReport } from "./gate.ts";
+export type { GateSide } from "./runs/workloads.ts";
 export { reportComparison, sidesOfVersion } from "./comparison.ts";
 export { reportFunction } from "./function-detail.ts";
 export { reportLabels } from "./labels.ts";

@@ -100,7 +100,7 @@ describe("CompactionWorkerService", () => {
         tenant,
         kind.storedLevel,
         shard,
-        datasets[0]?.profileCount,
+        datasets[0]?.rowCount,
       ]),
     ).toEqual([
       ["acme", 1, 3, 4],

@@ -76,7 +76,7 @@ describe("ThreadMerger", () => {
       async (merged) =>
         merged.type === "merged"
           ? merged.outputs.map(({ content }) =>
-              content.type === "memory" ? readBlockMeta(content.bytes).datasets[0]?.profileCount : undefined,
+              content.type === "memory" ? readBlockMeta(content.bytes).datasets[0]?.rowCount : undefined,
             )
           : merged,
       signal,
@@ -93,7 +93,7 @@ describe("ThreadMerger", () => {
     );
     expect(await merging.merge(rolling, (merged) => storeOne(store, merged), signal)).toMatchObject({
       kind: kindOfLevel(8),
-      datasets: [{ profileCount: 2, labelSets: level1.datasets[0]!.labelSets }],
+      datasets: [{ rowCount: 2, labelSets: level1.datasets[0]!.labelSets }],
     });
   });
 

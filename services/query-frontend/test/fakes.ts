@@ -245,7 +245,7 @@ export function blockMeta(overrides: MessageInitShape<typeof BlockMetaSchema> = 
         minTimeMs,
         maxTimeMs,
         seriesCount: 2,
-        profileCount: 3,
+        rowCount: 3,
         sampleCount: 4n,
         sections: kinds.map((kind) => ({ kind, sizeBytes: 10n })),
       },

@@ -93,7 +93,7 @@ describe("SegmentWriterService", () => {
     expect(segment).toMatchObject({
       shard: 2,
       kind: SEGMENT,
-      datasets: [{ tenant: "acme", service: "api", profileCount: 2 }],
+      datasets: [{ tenant: "acme", service: "api", rowCount: 2 }],
     });
     expect([...index.registered]).toEqual([segment?.id]);
     expect(index.calls[0]?.packedBlocks.map(unpackBlockMeta)).toEqual([segment]);

@@ -32,7 +32,7 @@ export function blockMeta(id: string, tenant: string): Uint8Array {
         sections: [{ kind: "series", offset: 0, sizeBytes: 90, rawSizeBytes: 200, crc: 7, codec: "zstd" }],
         labelSets: [labels],
         seriesCount: 1,
-        profileCount: 1,
+        rowCount: 1,
         sampleCount: 1,
         stacktraceCount: 1,
         symbolBytes: 100,

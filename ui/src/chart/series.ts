@@ -2,7 +2,7 @@ import type { TimeGrid } from "@hearth/analysis";
 import { compareNames } from "@hearth/reports/text/names";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 
-import { type Run, runsOf } from "./paths.ts";
+import { type IndexRange, indexRangesOf } from "./paths.ts";
 
 /** The number of colors in the palette. */
 const COLOR_COUNT = 8;
@@ -123,8 +123,8 @@ export function stack({ series, overall }: ChartData): Layer[] {
   });
 }
 
-export function gapsOf({ overall }: ChartData): Run[] {
-  return runsOf(overall, Number.isNaN);
+export function gapsOf({ overall }: ChartData): IndexRange[] {
+  return indexRangesOf(overall, Number.isNaN);
 }
 
 /** Returns the mean of the steps that have profiles and overlap a range, or of all such steps. */

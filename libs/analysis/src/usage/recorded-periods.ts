@@ -13,7 +13,7 @@ export interface Recording {
   /** The longest duration that a profile states, or 0. */
   readonly intervalMs: number;
   /** The periods, under the name that the wire format has for them. */
-  readonly runs: RecordedPeriod[];
+  readonly periods: RecordedPeriod[];
 }
 
 /** A pause up to this length is no gap. The scraper, for example, leaves out a second each time. */

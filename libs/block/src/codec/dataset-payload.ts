@@ -11,7 +11,7 @@ import { type Reach, reachOf } from "../reach.ts";
 
 export type DatasetCounts = Pick<
   DatasetMeta,
-  "seriesCount" | "profileCount" | "sampleCount" | "stacktraceCount" | "symbolBytes"
+  "seriesCount" | "rowCount" | "sampleCount" | "stacktraceCount" | "symbolBytes"
 >;
 
 export type DatasetPayload = DatasetCounts & Reach & Pick<DatasetMeta, "sections">;
@@ -49,7 +49,7 @@ export function encodePayload(dataset: DatasetMeta, out: ByteWriter): void {
     out.integer(SECTION_CODECS.indexOf(section.codec));
   }
   out.integer(dataset.seriesCount);
-  out.integer(dataset.profileCount);
+  out.integer(dataset.rowCount);
   out.integer(dataset.sampleCount);
   out.integer(dataset.stacktraceCount);
   out.integer(dataset.symbolBytes);
@@ -91,13 +91,13 @@ export function decodeCounts(bytes: ByteReader): DatasetCounts {
 
 function readCounts(bytes: ByteReader): DatasetCounts {
   const seriesCount = bytes.integer();
-  const profileCount = bytes.integer();
+  const rowCount = bytes.integer();
   const sampleCount = bytes.integer();
   const stacktraceCount = bytes.integer();
   const symbolBytes = bytes.integer();
-  if (Math.max(seriesCount, profileCount, stacktraceCount, symbolBytes) > MAX_COUNT)
+  if (Math.max(seriesCount, rowCount, stacktraceCount, symbolBytes) > MAX_COUNT)
     throw new DataLossError("block: a dataset has a count that is out of range");
-  return { seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes };
+  return { seriesCount, rowCount, sampleCount, stacktraceCount, symbolBytes };
 }
 
 function decodeSection(bytes: ByteReader, datasetOffset: number): Section {

@@ -40,7 +40,7 @@ const dataset: fc.Arbitrary<DatasetMeta> = fc
     sections: fc.array(section),
     labelSets: fc.array(fc.array(label), { maxLength: 3 }),
     seriesCount: count,
-    profileCount: count,
+    rowCount: count,
     sampleCount: large,
     stacktraceCount: count,
     symbolBytes: count,

@@ -363,7 +363,7 @@ export class BlockMerge<Sink extends ByteSink> {
   }
 
   #result(outputs: readonly MergedBlock<Sink>[]): MergeResult<Sink> {
-    const rowsOut = sum(outputs.flatMap(({ meta }) => meta.datasets.map(({ profileCount }) => profileCount)));
+    const rowsOut = sum(outputs.flatMap(({ meta }) => meta.datasets.map(({ rowCount }) => rowCount)));
     const deleted = sum([...this.#deletedRows.values()]);
     invariant(
       this.#rowsIn === rowsOut + this.#duplicateRows + deleted + this.#summedRows,

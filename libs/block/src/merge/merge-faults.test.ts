@@ -83,7 +83,7 @@ describe("a merge", () => {
   });
 
   it("reports a source whose row count differs from its metadata", async () => {
-    const datasets = second.meta.datasets.map((dataset) => ({ ...dataset, profileCount: 2 }));
+    const datasets = second.meta.datasets.map((dataset) => ({ ...dataset, rowCount: 2 }));
     const wrong = { meta: { ...second.meta, datasets }, reader: readerOf(second.bytes) };
     expect(await faultsOf([sourceOf(first), wrong])).toEqual([[blockId(2), "corrupt"]]);
   });

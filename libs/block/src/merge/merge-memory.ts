@@ -52,7 +52,7 @@ const NOTHING: Totals = {
   stacktraceCount: 0,
   symbolBytes: 0,
   seriesCount: 0,
-  profileCount: 0,
+  rowCount: 0,
   sampleCount: 0,
 };
 
@@ -76,7 +76,7 @@ export class MergeMemory {
         stacktraceCount: before.stacktraceCount + dataset.stacktraceCount * shares.stacktraces,
         symbolBytes: before.symbolBytes + dataset.symbolBytes * shares.symbols,
         seriesCount: before.seriesCount + dataset.seriesCount * shares.series,
-        profileCount: before.profileCount + dataset.profileCount,
+        rowCount: before.rowCount + dataset.rowCount,
         sampleCount: before.sampleCount + dataset.sampleCount,
       };
       this.#services.set(key, totals);
@@ -92,6 +92,6 @@ function bytesOf(totals: Totals): number {
     BYTES_PER_RETAINED_SAMPLE * finestRetainedCount(totals.sampleCount) +
     BYTES_PER_SYMBOL_BYTE * totals.symbolBytes +
     BYTES_PER_SERIES * totals.seriesCount +
-    BYTES_PER_ROW * totals.profileCount
+    BYTES_PER_ROW * totals.rowCount
   );
 }

@@ -62,7 +62,7 @@ export function planMerge(
   if (isRewrite) checkRewrite(sorted, targetKind);
   else checkTarget(sorted, targetKind);
   const sourceDatasets = sorted.flatMap(({ id, datasets }) =>
-    datasets.filter(({ profileCount }) => profileCount > 0).map((dataset) => ({ block: id, dataset })),
+    datasets.filter(({ rowCount }) => rowCount > 0).map((dataset) => ({ block: id, dataset })),
   );
   // The merge of a past day (which has a `targetKind`) splits a service's datasets only at gaps of
   // a whole day. A program that runs every few hours then stores its symbols only once.

@@ -164,10 +164,8 @@ export function decodeDataset(
   const counts = { series: index.count, samples: dataset.sampleCount };
   const stored = decodeProfiles(sections.get("profiles")!, counts);
   const { rows } = stored;
-  if (rows.count !== dataset.profileCount) {
-    throw new DataLossError(
-      `block: wrong number of rows: actual=${rows.count} expected=${dataset.profileCount}`,
-    );
+  if (rows.count !== dataset.rowCount) {
+    throw new DataLossError(`block: wrong number of rows: actual=${rows.count} expected=${dataset.rowCount}`);
   }
   const series = Array.from({ length: index.count }, (_, i) => ({
     labels: labelsOf(index, i),

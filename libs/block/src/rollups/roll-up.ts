@@ -150,7 +150,7 @@ class ServiceRollup {
   /** The values of each label, up to just beyond the limit. A missing label has the empty value. */
   readonly #labels = new Map<string, Set<string>>();
   /** The counts of the source profiles, from which planners predict the cost of an exact query. */
-  readonly #counts = { seriesCount: 0, profileCount: 0, sampleCount: 0, stacktraceCount: 0, symbolBytes: 0 };
+  readonly #counts = { seriesCount: 0, rowCount: 0, sampleCount: 0, stacktraceCount: 0, symbolBytes: 0 };
   readonly #times = { minTimeMs: Infinity, maxTimeMs: 0 };
   readonly #inferrer = new DurationInferrer();
   /** The sources whose uploads `#inferrer` has. */
@@ -174,7 +174,7 @@ class ServiceRollup {
       this.#count(source, rows);
       this.#collectUploads(source, rows);
     }
-    if (this.#counts.profileCount === 0) return;
+    if (this.#counts.rowCount === 0) return;
     const { tenant, service } = this.#sources[0]!.meta;
     const all = this.#sources.flatMap(({ meta }) => meta.labelSets);
     const labelSets = [...new Map(all.map((labels) => [JSON.stringify(labels), labels])).values()];

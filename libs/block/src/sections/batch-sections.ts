@@ -53,11 +53,11 @@ export function decodeBatches(bytes: Uint8Array, dataset: DatasetMeta): ProfileC
 /** Adds up the series, rows and samples of batches, for the metadata of their dataset. */
 export function countsOf(
   batches: readonly ProfileRows[],
-): Pick<DatasetMeta, "seriesCount" | "profileCount" | "sampleCount"> {
-  const counts = { seriesCount: 0, profileCount: 0, sampleCount: 0 };
+): Pick<DatasetMeta, "seriesCount" | "rowCount" | "sampleCount"> {
+  const counts = { seriesCount: 0, rowCount: 0, sampleCount: 0 };
   for (const { series, rows } of batches) {
     counts.seriesCount += series.length;
-    counts.profileCount += rows.count;
+    counts.rowCount += rows.count;
     counts.sampleCount += rows.firstSample[rows.count]!;
   }
   return counts;
@@ -77,10 +77,10 @@ function entriesOf(bytes: Uint8Array, section: string): Uint8Array[] {
 }
 
 function checkCounts<Batch extends ProfileRows>(batches: Batch[], expected: DatasetMeta): Batch[] {
-  const { profileCount, sampleCount } = countsOf(batches);
-  if (profileCount === expected.profileCount && sampleCount === expected.sampleCount) return batches;
+  const { rowCount, sampleCount } = countsOf(batches);
+  if (rowCount === expected.rowCount && sampleCount === expected.sampleCount) return batches;
   throw new DataLossError(
-    `block: wrong number of rows or samples: actual=${profileCount}/${sampleCount} expected=${expected.profileCount}/${expected.sampleCount}`,
+    `block: wrong number of rows or samples: actual=${rowCount}/${sampleCount} expected=${expected.rowCount}/${expected.sampleCount}`,
   );
 }
 

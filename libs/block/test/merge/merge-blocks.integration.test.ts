@@ -168,7 +168,7 @@ describe("mergeBlocks", () => {
 
   it("writes no block for tenants without rows", async () => {
     const { meta, bytes } = segmentOf([{ tenant: "acme", service: "shop", row: ROW }], 1);
-    const datasets = meta.datasets.map((dataset) => ({ ...dataset, profileCount: 0 }));
+    const datasets = meta.datasets.map((dataset) => ({ ...dataset, rowCount: 0 }));
     expect(await merge([{ meta: { ...meta, datasets }, bytes }, segmentOf([], 2)])).toMatchObject({
       blocks: [],
       rowsIn: 0,

@@ -7,26 +7,26 @@ import type { Release } from "./change-report.ts";
 export interface Versions {
   /** The label that holds the version, or an empty string if the service has none. */
   readonly label: string;
-  /** Oldest first. A service without versions has one run, whose version is empty. */
-  readonly runs: readonly VersionRun[];
+  /** Oldest first. A service without versions has one period, whose version is empty. */
+  readonly periods: readonly VersionPeriod[];
   readonly rollouts: readonly Rollout[];
 }
 
 /** The time during which a version ran, until it stopped or other versions replaced it. */
-export interface VersionRun {
+export interface VersionPeriod {
   readonly version: string;
-  /** The usage of all runs of the version. */
+  /** The usage of all periods of the version. */
   readonly usage: Usage;
   readonly startMs: number;
   readonly endMs: number;
-  /** Whether the run is among those that sent the service's latest profiles. */
+  /** Whether the period is among those that sent the service's latest profiles. */
   readonly isCurrent: boolean;
 }
 
 export interface Rollout {
   readonly release: Release;
-  readonly run: VersionRun;
-  readonly previous: VersionRun;
+  readonly period: VersionPeriod;
+  readonly previous: VersionPeriod;
   /**
    * The time at which the rollout was nearly complete: the version's share of the service's
    * profiles had reached 90% of its peak.
@@ -53,41 +53,51 @@ export function findVersions(
 ): Versions {
   const label = versionLabelOf(parts);
   const byVersion = Map.groupBy(parts, ({ labels }) => labels[label] ?? "");
-  const runs = [...byVersion]
+  const periods = [...byVersion]
     .flatMap(([version, usages]) =>
-      runsOf(version, byVersion.size === 1 ? service : mergeUsage(usages, grid), service, grid),
+      periodsOf(version, byVersion.size === 1 ? service : mergeUsage(usages, grid), service, grid),
     )
     .sort((a, b) => a.startMs - b.startMs);
-  const isLater = ({ startMs }: VersionRun): boolean => startMs > service.firstMs + 2 * service.intervalMs;
-  const rollouts = runs
-    .filter((run) => run.version !== "" && isLater(run))
+  const isLater = ({ startMs }: VersionPeriod): boolean => startMs > service.firstMs + 2 * service.intervalMs;
+  const rollouts = periods
+    .filter((period) => period.version !== "" && isLater(period))
     .slice(-MAX_RELEASES)
-    .flatMap((run) => {
-      const step = Math.floor((run.startMs - grid.startMs) / grid.stepMs);
-      const first = predecessorOf(run, runs, service, step);
+    .flatMap((period) => {
+      const step = Math.floor((period.startMs - grid.startMs) / grid.stepMs);
+      const first = predecessorOf(period, periods, service, step);
       if (!first) return [];
-      const previous = service.isGauge ? first : lastReplaced(run, first, runs, service);
-      const release = { label, version: run.version, previousVersion: previous.version, timeMs: run.startMs };
-      const settledMs = run.startMs + rolloutSteps(run.usage, service, step, grid) * grid.stepMs;
-      return { release, run, previous, settledMs };
+      const previous = service.isGauge ? first : lastReplaced(period, first, periods, service);
+      const release = {
+        label,
+        version: period.version,
+        previousVersion: previous.version,
+        timeMs: period.startMs,
+      };
+      const settledMs = period.startMs + rolloutSteps(period.usage, service, step, grid) * grid.stepMs;
+      return { release, period, previous, settledMs };
     });
   // Versions that run from the start are compared only in a new service: an older one was checked
   // when it began. Gauges are left out, because a heap is compared with the time before a release.
   const isNew = service.firstMs > grid.startMs + grid.stepMs + 2 * service.intervalMs && !service.isGauge;
-  const initial = isNew ? runs.filter((run) => !isLater(run)) : [];
-  return { label, runs, rollouts: [...rolloutsUnderWay(initial, label), ...rollouts] };
+  const initial = isNew ? periods.filter((period) => !isLater(period)) : [];
+  return { label, periods, rollouts: [...rolloutsUnderWay(initial, label), ...rollouts] };
 }
 
 /** Orders versions that have run side by side from the start, if their numbers allow that. */
-function rolloutsUnderWay(runs: readonly VersionRun[], label: string): Rollout[] {
-  const ordered = runs
+function rolloutsUnderWay(periods: readonly VersionPeriod[], label: string): Rollout[] {
+  const ordered = periods
     .filter(({ version, startMs, endMs }) => NUMBERED.test(version) && endMs - startMs >= MIN_SIDE_MS)
     .sort((a, b) => compareNumbers(a.version, b.version))
     .slice(-MAX_RELEASES);
-  return ordered.slice(1).map((run, i) => {
+  return ordered.slice(1).map((period, i) => {
     const previous = ordered[i]!;
-    const release = { label, version: run.version, previousVersion: previous.version, timeMs: run.startMs };
-    return { release, run, previous, settledMs: run.startMs };
+    const release = {
+      label,
+      version: period.version,
+      previousVersion: previous.version,
+      timeMs: period.startMs,
+    };
+    return { release, period, previous, settledMs: period.startMs };
   });
 }
 
@@ -97,10 +107,10 @@ function compareNumbers(a: string, b: string): number {
   return differences.find(Boolean) ?? 0;
 }
 
-function runsOf(version: string, usage: Usage, service: Usage, grid: TimeGrid): VersionRun[] {
+function periodsOf(version: string, usage: Usage, service: Usage, grid: TimeGrid): VersionPeriod[] {
   const minAbsenceMs = Math.max(MIN_ABSENCE_MS, 3 * service.intervalMs);
   const timeOf = (step: number): number => grid.startMs + step * grid.stepMs;
-  const runs: VersionRun[] = [];
+  const periods: VersionPeriod[] = [];
   let startMs = Math.floor(usage.firstMs);
   let lastStep: number | undefined;
   let absenceMs = 0;
@@ -110,31 +120,36 @@ function runsOf(version: string, usage: Usage, service: Usage, grid: TimeGrid): 
       continue;
     }
     if (lastStep !== undefined && absenceMs >= minAbsenceMs) {
-      runs.push({ version, usage, startMs, endMs: timeOf(lastStep + 1), isCurrent: false });
+      periods.push({ version, usage, startMs, endMs: timeOf(lastStep + 1), isCurrent: false });
       startMs = timeOf(step);
     }
     lastStep = step;
     absenceMs = 0;
   }
   const isCurrent = service.lastMs - usage.lastMs <= Math.max(MIN_SILENCE_MS, 3 * service.intervalMs);
-  return [...runs, { version, usage, startMs, endMs: Math.ceil(usage.lastMs + usage.intervalMs), isCurrent }];
+  return [
+    ...periods,
+    { version, usage, startMs, endMs: Math.ceil(usage.lastMs + usage.intervalMs), isCurrent },
+  ];
 }
 
 /**
- * Returns the run that a release replaces. If several versions were running, that is the newest
+ * Returns the period that a release replaces. If several versions were running, that is the newest
  * one that was more than a canary, or else the one that sent the most profiles.
  */
 function predecessorOf(
-  run: VersionRun,
-  runs: readonly VersionRun[],
+  period: VersionPeriod,
+  periods: readonly VersionPeriod[],
   service: Usage,
   step: number,
-): VersionRun | undefined {
+): VersionPeriod | undefined {
   const earlier = service.counts.findLastIndex((count, i) => i < step && count > 0);
-  const countOf = ({ usage }: VersionRun): number => usage.counts[earlier < 0 ? step : earlier]!;
-  const older = runs.filter(({ version, startMs }) => version !== run.version && startMs < run.startMs);
+  const countOf = ({ usage }: VersionPeriod): number => usage.counts[earlier < 0 ? step : earlier]!;
+  const older = periods.filter(
+    ({ version, startMs }) => version !== period.version && startMs < period.startMs,
+  );
   const main = largest(older.toReversed(), countOf);
-  const isEstablished = ({ usage }: VersionRun): boolean =>
+  const isEstablished = ({ usage }: VersionPeriod): boolean =>
     usage.counts.some((count, i) => i < step && count > MIN_ESTABLISHED_SHARE * service.counts[i]!);
   return (
     older.findLast(
@@ -144,19 +159,22 @@ function predecessorOf(
 }
 
 /**
- * Returns the run to compare a release with, given the `first` one that it replaced. A region may
+ * Returns the period to compare a release with, given the `first` one that it replaced. A region may
  * skip a version: if version 3 replaces 2 in Europe, and an hour later 1 in America, it is compared
  * with 1 from then on. A forgotten instance of an old version doesn't count.
  */
 function lastReplaced(
-  run: VersionRun,
-  first: VersionRun,
-  runs: readonly VersionRun[],
+  period: VersionPeriod,
+  first: VersionPeriod,
+  periods: readonly VersionPeriod[],
   service: Usage,
-): VersionRun {
-  const untilMs = Math.min(run.endMs, runs.find(({ startMs }) => startMs > run.startMs)?.startMs ?? Infinity);
+): VersionPeriod {
+  const untilMs = Math.min(
+    period.endMs,
+    periods.find(({ startMs }) => startMs > period.startMs)?.startMs ?? Infinity,
+  );
   const step = first.usage.counts.findLastIndex(Boolean);
-  const replacedLater = runs.filter(
+  const replacedLater = periods.filter(
     ({ startMs, endMs, isCurrent, usage }) =>
       !isCurrent &&
       startMs < first.startMs &&

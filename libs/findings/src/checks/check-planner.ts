@@ -8,7 +8,7 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { advance, lengthOf } from "../sides/profiled-time.ts";
 import { LATE_SHARE, MIN_SIDE_MS, REPEAT_AGES_MINUTES } from "../thresholds.ts";
 import {
-  type Check,
+  type RegressionCheck,
   type CheckRecord,
   type Comparison,
   type DueCheck,
@@ -91,7 +91,7 @@ export class CheckPlanner {
   }
 
   request(
-    check: Check,
+    check: RegressionCheck,
     { isRetrospective, isRepeat }: { isRetrospective: boolean; isRepeat: boolean },
   ): void {
     const { serviceName, profileTypeId, workload } = this.history;

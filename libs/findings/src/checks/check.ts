@@ -86,7 +86,7 @@ export interface ChangePoint {
   readonly beforeStartMs?: number;
 }
 
-export type Check = Comparison | Scan;
+export type RegressionCheck = Comparison | Scan;
 
 /** Its sides are the ones that were compared, which can be narrower than the planned ones. */
 export interface FinishedComparison extends Comparison, Omit<Result, "a" | "b"> {
@@ -139,7 +139,7 @@ export interface ServiceAndType {
 }
 
 export interface DueCheck extends ServiceAndType {
-  readonly check: Check;
+  readonly check: RegressionCheck;
   /** Whether the check looks at an earlier time than a stored one, which it must not replace. */
   readonly isRetrospective: boolean;
   /** Checks with a lower number should run first. */

@@ -10,7 +10,7 @@ import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { type TooEarly, tooEarly } from "../regressions/compare-aggregates.ts";
 import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
-import { MAX_ROLLOUT_MS, type Rollout, type VersionRun } from "../changes/releases.ts";
+import { MAX_ROLLOUT_MS, type Rollout, type VersionPeriod } from "../changes/releases.ts";
 import { lengthOf, longestPauseMs, type TimeSpan } from "../sides/profiled-time.ts";
 import { MIN_SHARE_SHIFT, MIN_SIDE_MS } from "../thresholds.ts";
 import { planRelease, planStep, rolloutStagesOf, type StepChange } from "./plan-comparisons.ts";
@@ -148,15 +148,17 @@ export function detectWorkloadChanges(
  * as after a long canary.
  */
 function continuedRollouts({ history, records }: CheckPlanner): Rollout[] {
-  const early = history.runs.filter((run) => !history.rollouts.some((rollout) => rollout.run === run));
+  const early = history.periods.filter(
+    (period) => !history.rollouts.some((rollout) => rollout.period === period),
+  );
   const releases = knownReleases(records).filter(({ timeMs }) => timeMs < history.grid.startMs + MIN_SIDE_MS);
-  return early.flatMap((run) => {
+  return early.flatMap((period) => {
     const release = largest(
-      releases.filter(({ version }) => version === run.version),
+      releases.filter(({ version }) => version === period.version),
       ({ timeMs }) => timeMs,
     );
     const previous = early.find(({ version }) => version === release?.previousVersion);
-    const rollout = release && previous && { release, run, previous, settledMs: run.startMs };
+    const rollout = release && previous && { release, period, previous, settledMs: period.startMs };
     return rollout && rolloutStagesOf(history, rollout).length > 1 ? rollout : [];
   });
 }
@@ -216,25 +218,25 @@ function evaluate(
 }
 
 function explains(history: ServiceHistory, rollout: Rollout, step: ChangeEvent): boolean {
-  const { run } = rollout;
-  if (run.startMs >= step.after.endMs || run.endMs <= step.after.startMs) return false;
+  const { period } = rollout;
+  if (period.startMs >= step.after.endMs || period.endMs <= step.after.startMs) return false;
   const arrives = rolloutStagesOf(history, rollout).some(
     (startMs) => Math.abs(startMs - step.timeMs) <= 2 * history.grid.stepMs,
   );
-  return arrives || shareShift(history, run, step) >= MIN_SHARE_SHIFT;
+  return arrives || shareShift(history, period, step) >= MIN_SHARE_SHIFT;
 }
 
-function shareShift(history: ServiceHistory, run: VersionRun, { before, after }: ChangeEvent): number {
-  return shareIn(history, run, after) - shareIn(history, run, before);
+function shareShift(history: ServiceHistory, period: VersionPeriod, { before, after }: ChangeEvent): number {
+  return shareIn(history, period, after) - shareIn(history, period, before);
 }
 
 function shareIn(
   history: ServiceHistory,
-  run: VersionRun,
+  period: VersionPeriod,
   { startMs: start, endMs: end }: MeasuredPeriod,
 ): number {
-  const span = { start: Math.max(start, run.startMs), end: Math.min(end, run.endMs) };
-  return countIn(history, run.usage, span) / countIn(history, history.usage, { start, end }) || 0;
+  const span = { start: Math.max(start, period.startMs), end: Math.min(end, period.endMs) };
+  return countIn(history, period.usage, span) / countIn(history, history.usage, { start, end }) || 0;
 }
 
 /**
@@ -294,22 +296,22 @@ function stepCandidates(
  * changed.
  */
 function steadyVersion(history: ServiceHistory, step: ChangeEvent): string | undefined {
-  if (history.runs.some((run) => Math.abs(shareShift(history, run, step)) >= MIN_SHARE_SHIFT))
+  if (history.periods.some((period) => Math.abs(shareShift(history, period, step)) >= MIN_SHARE_SHIFT))
     return undefined;
-  const shares = history.runs.map((run) => shareIn(history, run, step.after));
-  return history.runs[shares.indexOf(Math.max(...shares))]?.version;
+  const shares = history.periods.map((period) => shareIn(history, period, step.after));
+  return history.periods[shares.indexOf(Math.max(...shares))]?.version;
 }
 
 /** Tells whether a release returns to a version that is older than the one that it replaces. */
-function isRollback({ history, records }: CheckPlanner, { run, previous }: Rollout): boolean {
+function isRollback({ history, records }: CheckPlanner, { period, previous }: Rollout): boolean {
   const releases = knownReleases(records);
   const firstSeenMs = (version: string): number =>
     Math.min(
-      history.runs.find((each) => each.version === version)?.startMs ?? Infinity,
+      history.periods.find((each) => each.version === version)?.startMs ?? Infinity,
       ...releases.filter((each) => each.version === version).map(({ timeMs }) => timeMs),
       ...releases.filter((each) => each.previousVersion === version).map(({ timeMs }) => timeMs - 1),
     );
-  return firstSeenMs(run.version) < Math.min(firstSeenMs(previous.version), run.startMs - MINUTE_MS);
+  return firstSeenMs(period.version) < Math.min(firstSeenMs(previous.version), period.startMs - MINUTE_MS);
 }
 
 /**

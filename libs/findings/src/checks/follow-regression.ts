@@ -1,11 +1,11 @@
 /*
  * A regression lasts as long as a version that has it is running. Whether a later version still has
  * it, or whether it went away by itself, is decided by a comparison with the time before it began.
- * A *run* is a time in which one version ran, and a *step* is a lasting change without a release.
+ * A *period* is a time in which one version ran, and a *step* is a lasting change without a release.
  */
 import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { Finding } from "../regressions/finding.ts";
-import type { VersionRun } from "../changes/releases.ts";
+import type { VersionPeriod } from "../changes/releases.ts";
 import { blindSpotOf } from "../blind-spot.ts";
 import { lengthOf, sumOver } from "../sides/profiled-time.ts";
 import { CLEAR_LEAK_GROWTH, MAX_STANDBY_WORK, MIN_SIDE_MS } from "../thresholds.ts";
@@ -56,38 +56,39 @@ function replacementTime(
 ): number {
   const { history } = planner;
   const { version } = regression.b;
-  const own = history.runs.findLast(
-    (run) =>
-      run.version === version && run.startMs < Math.max(regression.b.end, history.grid.startMs + HOUR_MS),
+  const own = history.periods.findLast(
+    (period) =>
+      period.version === version &&
+      period.startMs < Math.max(regression.b.end, history.grid.startMs + HOUR_MS),
   );
   const standbyMs = own && standbySince(history, own, regression.b);
   if (own?.isCurrent && standbyMs === undefined) return Infinity;
   const affected = new Set([version]);
   let endMs = standbyMs ?? own?.endMs ?? Math.max(regression.b.end, history.grid.startMs);
-  for (const run of history.runs) {
-    if (run === own || run.endMs <= endMs || !inherits(run)) continue;
-    if (run.version !== version) {
+  for (const period of history.periods) {
+    if (period === own || period.endMs <= endMs || !inherits(period)) continue;
+    if (period.version !== version) {
       // While both versions run, the later one may be idle, or serve other regions.
-      const start = history.isGauge ? run.startMs : Math.max(run.startMs, endMs);
-      const b = sideFrom(history, run.version, { start, end: run.endMs });
-      const release = others.find((other) => other.type === "release" && other.b.version === run.version);
-      const isComplete = !run.isCurrent || b.end >= fullAtMs(history, history.usage, b.start);
-      if (isRecovered(planner, regression, { name: run.version, b, isComplete, own: release?.finding }))
+      const start = history.isGauge ? period.startMs : Math.max(period.startMs, endMs);
+      const b = sideFrom(history, period.version, { start, end: period.endMs });
+      const release = others.find((other) => other.type === "release" && other.b.version === period.version);
+      const isComplete = !period.isCurrent || b.end >= fullAtMs(history, history.usage, b.start);
+      if (isRecovered(planner, regression, { name: period.version, b, isComplete, own: release?.finding }))
         continue;
     }
-    if (run.isCurrent) return Infinity;
-    affected.add(run.version);
-    endMs = run.endMs;
+    if (period.isCurrent) return Infinity;
+    affected.add(period.version);
+    endMs = period.endMs;
   }
   return Math.min(endMs, history.endMs);
 
   /**
-   * Tells whether a run may have inherited the regression. A version that replaced a healthy one
+   * Tells whether a period may have inherited the regression. A version that replaced a healthy one
    * has not: it is compared with that one, and gets a finding of its own.
    */
-  function inherits(run: VersionRun): boolean {
-    if (regression.type === "release" && run.version === regression.a.version) return false;
-    const rollout = history.rollouts.find((each) => each.run === run);
+  function inherits(period: VersionPeriod): boolean {
+    if (regression.type === "release" && period.version === regression.a.version) return false;
+    const rollout = history.rollouts.find((each) => each.period === period);
     return rollout
       ? affected.has(rollout.previous.version)
       : regression.type !== "release" || own === undefined;
@@ -100,11 +101,11 @@ function replacementTime(
  */
 function standbySince(
   { grid, usage, isGauge }: ServiceHistory,
-  run: VersionRun,
+  period: VersionPeriod,
   busy: Side,
 ): number | undefined {
-  if (isGauge || !run.isCurrent) return undefined;
-  const { sums, counts } = run.usage;
+  if (isGauge || !period.isCurrent) return undefined;
+  const { sums, counts } = period.usage;
   const usual =
     sumOver(grid, busy, (step) => sums[step]!) / sumOver(grid, busy, (step) => counts[step]!) || Infinity;
   const lastBusy = sums.findLastIndex((value, step) => {
@@ -112,7 +113,7 @@ function standbySince(
     return value / counts[step]! >= MAX_STANDBY_WORK * Math.min(usual, others);
   });
   const sinceMs = grid.startMs + (lastBusy + 1) * grid.stepMs;
-  return lastBusy >= 0 && run.endMs - sinceMs >= MIN_SIDE_MS ? sinceMs : undefined;
+  return lastBusy >= 0 && period.endMs - sinceMs >= MIN_SIDE_MS ? sinceMs : undefined;
 }
 
 function lastHours(

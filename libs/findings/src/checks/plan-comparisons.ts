@@ -1,6 +1,6 @@
 import { HOUR_MS } from "@hearth/runtime/time-units";
 
-import type { Rollout, VersionRun } from "../changes/releases.ts";
+import type { Rollout, VersionPeriod } from "../changes/releases.ts";
 import type { TooEarly } from "../regressions/compare-aggregates.ts";
 import { advance, lengthOf, sumOver, type TimeSpan } from "../sides/profiled-time.ts";
 import { beforeAndAfter, fullAtMs, hasManySamples } from "../sides/times.ts";
@@ -41,14 +41,14 @@ export function planRelease(
   rollout: Rollout,
   changePointsOf: (version: string) => readonly ChangePoint[],
 ): ComparisonPlan | TooEarly {
-  const { release, run } = rollout;
+  const { release, period } = rollout;
   const [baseline, ...skipped] = baselineOf(history, rollout);
   const stageStartsMs = rolloutStagesOf(history, rollout);
   const oldestMs = stageStartsMs.at(-1)! - LOOKBACK_MS;
   const fullMs = fullAtMs(history, history.usage, stageStartsMs.at(-1)!);
-  const b = sideOf(history, run.version, {
+  const b = sideOf(history, period.version, {
     start: Math.max(release.timeMs, oldestMs),
-    end: Math.min(run.endMs, fullMs),
+    end: Math.min(period.endMs, fullMs),
   });
   const beforeMs = advance(history, history.usage, {
     fromMs: Math.min(baseline.endMs, b.start),
@@ -58,26 +58,26 @@ export function planRelease(
     start: b.start === oldestMs ? oldestMs : Math.max(earliestMs(history, baseline), beforeMs),
     end: Math.min(baseline.endMs, b.end),
   });
-  const isShort = (side: Side, { usage }: VersionRun): boolean =>
+  const isShort = (side: Side, { usage }: VersionPeriod): boolean =>
     measuredMsOf(history, side) < MIN_SIDE_MS && !hasManySamples(history, usage, side);
   if (isShort(a, baseline) && !baseline.isCurrent)
     return { measuredMs: measuredMsOf(history, a), hasPredecessorEnded: true };
-  if (isShort(a, baseline) || isShort(b, run))
+  if (isShort(a, baseline) || isShort(b, period))
     return { measuredMs: Math.min(measuredMsOf(history, a), measuredMsOf(history, b)) };
   // A fall soon after a release is usually the end of its warm-up, so it does not end side B.
   const breaks = [
     ...changePointsOf(baseline.version),
-    ...changePointsOf(run.version).filter(({ isRise }) => isRise),
+    ...changePointsOf(period.version).filter(({ isRise }) => isRise),
   ];
   return {
     type: "release",
-    key: JSON.stringify(["release", run.version]),
+    key: JSON.stringify(["release", period.version]),
     timeMs: release.timeMs,
     release: { ...release, previousVersion: baseline.version },
     ...(skipped.length > 0 && { skippedVersions: skipped.map(({ version }) => version) }),
     a,
     b,
-    isComplete: !run.isCurrent || b.end >= fullMs,
+    isComplete: !period.isCurrent || b.end >= fullMs,
     breaksMs: breaks.map(({ timeMs }) => timeMs),
     stageStartsMs,
   };
@@ -90,9 +90,9 @@ export function planStep(
   changePoints: readonly ChangePoint[],
 ): ComparisonPlan | TooEarly {
   const { version, timeMs } = step;
-  const run = history.runs.findLast((each) => each.version === version && each.startMs <= timeMs);
-  const start = step.beforeStartMs ?? earliestMs(history, run ?? history.runs[0]!);
-  const end = Math.min(run?.endMs ?? history.usage.lastMs + 1, history.endMs);
+  const period = history.periods.findLast((each) => each.version === version && each.startMs <= timeMs);
+  const start = step.beforeStartMs ?? earliestMs(history, period ?? history.periods[0]!);
+  const end = Math.min(period?.endMs ?? history.usage.lastMs + 1, history.endMs);
   const breaksMs = changePoints.map((point) => point.timeMs);
   const usages = { a: history.usage, b: history.usage };
   const spans = beforeAndAfter(history, usages, {
@@ -104,8 +104,8 @@ export function planStep(
   const mayStartShort = step.beforeStartMs !== undefined;
   const measuredMs = Math.min(mayStartShort ? Infinity : measuredMsOf(history, a), measuredMsOf(history, b));
   if (measuredMs < MIN_SIDE_MS) return { measuredMs };
-  const isSoleVersion = history.runs.every(
-    (each) => each === run || each.endMs < a.end - REPLACEMENT.withinMs || each.startMs > b.start,
+  const isSoleVersion = history.periods.every(
+    (each) => each === period || each.endMs < a.end - REPLACEMENT.withinMs || each.startMs > b.start,
   );
   return {
     type: "step",
@@ -114,7 +114,7 @@ export function planStep(
     timeMs,
     a,
     b,
-    isComplete: run?.isCurrent === false || b.end < end,
+    isComplete: period?.isCurrent === false || b.end < end,
     breaksMs,
   };
 }
@@ -138,22 +138,25 @@ export function measuredMsOf(history: ServiceHistory, side: Side): number {
 }
 
 /**
- * Returns the run (a period in which one version ran) to compare a release with, followed by the
- * runs in between. Those were replaced before they could be evaluated, so we skip them. As a
- * baseline, they would hide any regression that they brought.
+ * Returns the period to compare a release with, followed by the periods in between. Those were
+ * replaced before they could be evaluated, so we skip them. As a baseline, they would hide any
+ * regression that they brought.
  */
-function baselineOf(history: ServiceHistory, { run, previous }: Rollout): [VersionRun, ...VersionRun[]] {
-  const isBrief = (each: VersionRun): boolean => {
+function baselineOf(
+  history: ServiceHistory,
+  { period, previous }: Rollout,
+): [VersionPeriod, ...VersionPeriod[]] {
+  const isBrief = (each: VersionPeriod): boolean => {
     const span = { start: earliestMs(history, each), end: each.endMs };
     return !each.isCurrent && lengthOf(span) < MIN_SIDE_MS && !hasManySamples(history, each.usage, span);
   };
-  const runs: [VersionRun, ...VersionRun[]] = [previous];
-  while (isBrief(runs[0])) {
-    const earlier = history.rollouts.find((rollout) => rollout.run === runs[0])?.previous;
-    if (!earlier || earlier.version === run.version) break;
-    runs.unshift(earlier);
+  const periods: [VersionPeriod, ...VersionPeriod[]] = [previous];
+  while (isBrief(periods[0])) {
+    const earlier = history.rollouts.find((rollout) => rollout.period === periods[0])?.previous;
+    if (!earlier || earlier.version === period.version) break;
+    periods.unshift(earlier);
   }
-  return runs;
+  return periods;
 }
 
 /**
@@ -163,19 +166,19 @@ function baselineOf(history: ServiceHistory, { run, previous }: Rollout): [Versi
  */
 export function rolloutStagesOf(
   { grid, usage, isGauge }: ServiceHistory,
-  { run, previous }: Rollout,
+  { period, previous }: Rollout,
 ): number[] {
-  const stageStartsMs = [run.startMs];
+  const stageStartsMs = [period.startMs];
   if (isGauge) return stageStartsMs;
   const shareFrom = (start: number, lengthMs: number): number => {
     const span = { start, end: start + lengthMs };
     return (
-      sumOver(grid, span, (step) => run.usage.sums[step]!) /
+      sumOver(grid, span, (step) => period.usage.sums[step]!) /
         sumOver(grid, span, (step) => usage.sums[step]!) || 0
     );
   };
   const settleMs = Math.max(MIN_SIDE_MS / 2, grid.stepMs);
-  const endMs = Math.min(run.endMs, previous.endMs - settleMs);
+  const endMs = Math.min(period.endMs, previous.endMs - settleMs);
   let reached = 0;
   for (let timeMs = grid.startMs; timeMs < endMs; timeMs += grid.stepMs) {
     const settledMs = stageStartsMs.at(-1)! + settleMs;
@@ -185,8 +188,8 @@ export function rolloutStagesOf(
     if (Math.min(shareFrom(timeMs, grid.stepMs), shareFrom(timeMs, settleMs)) >= needed)
       stageStartsMs.push(timeMs);
   }
-  const hasTakenOver = !previous.isCurrent && previous.endMs < run.endMs;
-  return hasTakenOver && previous.endMs > run.startMs + MAX_INSTANT_MS
+  const hasTakenOver = !previous.isCurrent && previous.endMs < period.endMs;
+  return hasTakenOver && previous.endMs > period.startMs + MAX_INSTANT_MS
     ? [...stageStartsMs, previous.endMs]
     : stageStartsMs;
 }

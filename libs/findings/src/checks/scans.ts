@@ -9,7 +9,7 @@ import type { AggregatedProfile } from "@hearth/analysis";
 import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { findLastingChange, type LastingChangeOptions } from "../regressions/lasting-change.ts";
-import type { VersionRun } from "../changes/releases.ts";
+import type { VersionPeriod } from "../changes/releases.ts";
 import { isRegression } from "../verdicts.ts";
 import { lengthOf } from "../sides/profiled-time.ts";
 import { MIN_GOROUTINE_GROWTH, MIN_SIDE_MS } from "../thresholds.ts";
@@ -29,8 +29,8 @@ const GAUGE_FACTOR = 4;
 const LEAK_OPENING_MS = 5 * MINUTE_MS;
 /** A scan's record keeps change points for this long. */
 const KEPT_MS = 24 * HOUR_MS;
-/** Only this many of the latest runs (times in which one version ran) are scanned. */
-const MAX_SCANNED_RUNS = 8;
+/** Only this many of the latest periods (times in which one version ran) are scanned. */
+const MAX_SCANNED_PERIODS = 8;
 const MAX_CHANGE_POINTS = 16;
 /** Change points that are closer than this are the same change. */
 const MIN_DISTANCE_MS = 15 * MINUTE_MS;
@@ -44,24 +44,24 @@ export interface ScanIntervals {
 
 /** Returns the known change points of each version, and requests the scans that are due. */
 export function planScans(planner: CheckPlanner, intervals: ScanIntervals): Map<string, ChangePoint[]> {
-  const { label, runs, endMs, isGauge } = planner.history;
+  const { label, periods, endMs, isGauge } = planner.history;
   const { scanIntervalMs, versionedScanIntervalMs = 0 } = intervals;
   const intervalMs = Math.max(
     (isGauge ? GAUGE_FACTOR : 1) * scanIntervalMs,
     // A version without a digit, such as `latest`, stays the same from release to release.
-    runs.some(({ version }) => /\d/u.test(version)) ? versionedScanIntervalMs : 0,
+    periods.some(({ version }) => /\d/u.test(version)) ? versionedScanIntervalMs : 0,
   );
   const keyOf = (version: string): string => JSON.stringify(["scan", label, version]);
   const scans = planner.records.filter((record) => record.type === "scan");
   const scansOf = (version: string): Scan[] => scans.filter(({ key }) => key === keyOf(version));
-  // Only the last run of a version is scanned, since there is one record per version.
-  const latest = new Map(runs.map((run) => [run.version, run]));
-  const scanned = [...latest.values()].sort((a, b) => a.endMs - b.endMs).slice(-MAX_SCANNED_RUNS);
-  for (const run of scanned) {
-    const known = scansOf(run.version);
+  // Only the last period of a version is scanned, since there is one record per version.
+  const latest = new Map(periods.map((period) => [period.version, period]));
+  const scanned = [...latest.values()].sort((a, b) => a.endMs - b.endMs).slice(-MAX_SCANNED_PERIODS);
+  for (const period of scanned) {
+    const known = scansOf(period.version);
     // Continuing an incomplete scan would mark the profiles that it missed as covered.
     if (known.some(({ isIncomplete }) => isIncomplete)) continue;
-    planScan(planner, { run, key: keyOf(run.version), known, intervalMs });
+    planScan(planner, { period, key: keyOf(period.version), known, intervalMs });
   }
   return new Map(
     Array.from(latest.keys(), (version) => [
@@ -118,20 +118,20 @@ function findChangePoints(profile: AggregatedProfile, options: LastingChangeOpti
 function planScan(
   planner: CheckPlanner,
   {
-    run,
+    period,
     key,
     known,
     intervalMs,
-  }: { run: VersionRun; key: string; known: readonly Scan[]; intervalMs: number },
+  }: { period: VersionPeriod; key: string; known: readonly Scan[]; intervalMs: number },
 ): void {
   const { history } = planner;
   const overlapMs = (history.isGauge ? GAUGE_FACTOR : 1) * OVERLAP_MS;
-  const end = Math.min(run.endMs, history.endMs);
-  const start = Math.max(run.startMs, Math.min(history.endMs, history.usage.lastMs) - LOOKBACK_MS);
+  const end = Math.min(period.endMs, history.endMs);
+  const start = Math.max(period.startMs, Math.min(history.endMs, history.usage.lastMs) - LOOKBACK_MS);
   if (end - start < MIN_SCAN_MS) return;
   // Until the comparison of a release is complete, any leak of its heap is left to that comparison.
-  const isReleased = history.rollouts.some((rollout) => rollout.run === run);
-  if (history.isGauge && isReleased && end - run.startMs < fullLengthMs(history)) return;
+  const isReleased = history.rollouts.some((rollout) => rollout.period === period);
+  if (history.isGauge && isReleased && end - period.startMs < fullLengthMs(history)) return;
   if (history.checks === "growth" && !hasGrown(levelsIn(history, { start, end }))) return;
   // The request is about the past if a known scan reaches beyond the end of its range.
   const isRetrospective = known.some(({ side }) => side.end > history.endMs + END_TOLERANCE_MS);
@@ -139,7 +139,7 @@ function planScan(
     .filter(({ coveredFromMs, side }) => coveredFromMs < start + MIN_DISTANCE_MS && side.end > start)
     .sort((a, b) => b.side.end - a.side.end)[0];
   const request = (from: number, coveredFromMs: number, changePoints: readonly ChangePoint[]): void => {
-    const side = sideOf(history, run.version, { start: from, end });
+    const side = sideOf(history, period.version, { start: from, end });
     const kept = changePoints.filter(({ timeMs }) => timeMs > end - KEPT_MS);
     planner.request(
       {
@@ -162,9 +162,9 @@ function planScan(
       last.cuts.filter(({ timeMs }) => timeMs < from + OVERLAP_MS / 2),
     );
   }
-  // A short history is scanned again sooner, and so is the end of a run.
+  // A short history is scanned again sooner, and so is the end of a period.
   const coveredMs = lengthOf({ start: last.coveredFromMs, end: last.side.end });
-  const waitMs = run.isCurrent ? Math.min(intervalMs, coveredMs / 2) : END_TOLERANCE_MS;
+  const waitMs = period.isCurrent ? Math.min(intervalMs, coveredMs / 2) : END_TOLERANCE_MS;
   if (end - last.side.end >= Math.max(waitMs, history.grid.stepMs))
     request(Math.max(start, last.side.end - overlapMs), last.coveredFromMs, last.cuts);
 }

@@ -2,7 +2,7 @@ import type { TimeGrid, Usage } from "@hearth/analysis";
 import { between, present } from "@hearth/analysis/statistics";
 
 import { matcher, type WorkloadId } from "../changes/workloads.ts";
-import type { VersionRun, Versions } from "../changes/releases.ts";
+import type { VersionPeriod, Versions } from "../changes/releases.ts";
 import type { CheckedKind } from "../checked-types.ts";
 import { longestPauseMs, sumOver, type TimeSpan } from "../sides/profiled-time.ts";
 import type { Side, ServiceAndType } from "./check.ts";
@@ -43,12 +43,12 @@ export function sideOf(history: ServiceHistory, version: string | undefined, spa
 }
 
 /** Returns the usage of one version or of all, or undefined if the version has no profiles. */
-export function usageOf({ runs, usage }: ServiceHistory, version: string | undefined): Usage | undefined {
-  return version === undefined ? usage : runs.find((run) => run.version === version)?.usage;
+export function usageOf({ periods, usage }: ServiceHistory, version: string | undefined): Usage | undefined {
+  return version === undefined ? usage : periods.find((period) => period.version === version)?.usage;
 }
 
-/** Returns when a version's run began, or 0 if that may have been before the grid's start. */
-export function earliestMs(history: ServiceHistory, { startMs, usage }: VersionRun): number {
+/** Returns when a version's period began, or 0 if that may have been before the grid's start. */
+export function earliestMs(history: ServiceHistory, { startMs, usage }: VersionPeriod): number {
   const { grid } = history;
   // The grid may begin in a pause between two runs of a scheduled job.
   const pauseMs = startMs <= history.usage.firstMs ? longestPauseMs(history, history.usage) : 0;

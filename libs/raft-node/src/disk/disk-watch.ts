@@ -47,7 +47,7 @@ export function spaceProblem({ freeBytes, totalBytes }: DiskSpace): string | und
 const TRIAL_FILE = "write-trial";
 const TRIAL_BYTES = 4096;
 
-export interface DiskCheck {
+export interface WatchedFolder {
   readonly path: string;
   /**
    * The name of a file that has been in the folder since startup. If the file disappears, we
@@ -68,7 +68,7 @@ export interface DiskCheck {
  */
 export async function diskProblem(
   directory: Directory,
-  { path, ownFile, writesTestFile }: DiskCheck,
+  { path, ownFile, writesTestFile }: WatchedFolder,
 ): Promise<DiskError | undefined> {
   try {
     if (!(await directory.list()).includes(ownFile)) return missingFiles(path);

@@ -18,7 +18,7 @@ import {
 } from "./go-benchmarks.ts";
 
 /** One of the two programs that a performance check compares. Side A is the older one. */
-export interface CheckedSide {
+export interface GateSide {
   readonly source: Source;
   /** The number of operations in each run, if the user has stated it. */
   readonly operations?: number | undefined;
@@ -52,9 +52,9 @@ const MIN_SAMPLES = 30;
 const ROUNDING_NANOS = 5e6;
 
 /** Finds the work that both sides have done: each Go benchmark, or else the whole program. */
-export async function findWorkloads(sides: Sides<CheckedSide>): Promise<Workloads> {
+export async function findWorkloads(sides: Sides<GateSide>): Promise<Workloads> {
   // V8 reports the time in which a program waits as a function, whose stacks we drop.
-  const runsOf = async ({ source }: CheckedSide) =>
+  const runsOf = async ({ source }: GateSide) =>
     (await source.runs()).map((run) => keepStacks(run, (name) => name === "(idle)", false));
   const runs = { a: await runsOf(sides.a), b: await runsOf(sides.b) };
   const isCounted = sides.a.operations !== undefined;
@@ -109,7 +109,7 @@ export function meanCosts({ a, b }: Sides<readonly number[]>): Sides<number> {
   return { a: meanOf(a), b: meanOf(b) };
 }
 
-function wholeProgram(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): Workloads {
+function wholeProgram(sides: Sides<GateSide>, runs: Sides<readonly Run[]>): Workloads {
   const gaps = (["a", "b"] as const).flatMap((key) => {
     const name = quote(sides[key].source.name);
     const count = sampleCount(runs[key]);
@@ -138,7 +138,7 @@ function wholeProgram(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): W
 }
 
 /** Samples may include wall-clock time, so they are capped at the measured CPU time, if any. */
-function costOf({ source, isPaired }: CheckedSide, run: Run, index: number): number {
+function costOf({ source, isPaired }: GateSide, run: Run, index: number): number {
   const isCpuTime = source instanceof FileSource && /:cpu:nanoseconds:/u.test(source.type.id);
   const coverage = source instanceof FileSource ? source.files[index]?.coverage : undefined;
   // Paired runs share one core, on which a program and its garbage collector's threads divide their
@@ -147,7 +147,7 @@ function costOf({ source, isPaired }: CheckedSide, run: Run, index: number): num
   return Math.min(totalOf(run), coverage && isCpuTime ? coverage.profiledNanos + ROUNDING_NANOS : Infinity);
 }
 
-function benchmarks(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): Workloads {
+function benchmarks(sides: Sides<GateSide>, runs: Sides<readonly Run[]>): Workloads {
   const metric = metricOf(sides.a.source.type.id);
   const hasCpuTime = [sides.a, sides.b].flatMap(outputsOf).every((output) => output.includes(CPU_METRIC));
   const gaps: string[] = [];
@@ -181,7 +181,7 @@ function benchmarks(sides: Sides<CheckedSide>, runs: Sides<readonly Run[]>): Wor
   return { workloads, gaps };
 }
 
-function outputsOf({ source, benchmarkOutputs }: CheckedSide): readonly string[] {
+function outputsOf({ source, benchmarkOutputs }: GateSide): readonly string[] {
   return benchmarkOutputs ?? source.benchmarkOutputs;
 }
 

@@ -162,7 +162,7 @@ function tenantsOf(blocks: readonly BlockMeta[]): string[] {
 
 function rowsOf(blocks: readonly BlockMeta[]): number {
   return blocks.reduce(
-    (sum, { datasets }) => datasets.reduce((rows, { profileCount }) => rows + profileCount, sum),
+    (sum, { datasets }) => datasets.reduce((rows, { rowCount }) => rows + rowCount, sum),
     0,
   );
 }

@@ -38,7 +38,7 @@ export function textBlock(
     sections: [],
     labelSets: [],
     seriesCount: 1,
-    profileCount: rows.filter((row) => tenantOf(row) === tenant).length,
+    rowCount: rows.filter((row) => tenantOf(row) === tenant).length,
     sampleCount: 1,
     stacktraceCount: 1,
     symbolBytes: 100,

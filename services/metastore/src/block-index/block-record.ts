@@ -34,7 +34,7 @@ export type NewBlock = BlockMeta | OpaqueBlock;
 const NO_PAYLOAD: DatasetPayload = {
   sections: [],
   seriesCount: 0,
-  profileCount: 0,
+  rowCount: 0,
   sampleCount: 0,
   stacktraceCount: 0,
   symbolBytes: 0,

@@ -138,10 +138,8 @@ function datasetRejection(dataset: NewBlock["datasets"][number], block: NewBlock
 function payloadRejection(dataset: DatasetMeta): string | undefined {
   if (dataset.sections.length > BLOCK_LIMITS.sections) return "there are too many sections";
   if (!dataset.sections.every((section) => isSection(section, dataset))) return "a section is invalid";
-  const { seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes } = dataset;
-  if (
-    ![seriesCount, profileCount, sampleCount, stacktraceCount, symbolBytes].every((count) => isCount(count))
-  ) {
+  const { seriesCount, rowCount, sampleCount, stacktraceCount, symbolBytes } = dataset;
+  if (![seriesCount, rowCount, sampleCount, stacktraceCount, symbolBytes].every((count) => isCount(count))) {
     return "a count is out of range";
   }
   return undefined;

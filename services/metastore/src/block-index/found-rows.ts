@@ -2,7 +2,7 @@ import { grown } from "@hearth/columns";
 import type { Partition, SearchRange } from "./partition.ts";
 
 /** The rows of one tenant, partition and shard, as the positions `[start, end)` in one array. */
-interface Run {
+interface RowRange {
   readonly partition: Partition;
   readonly shard: number;
   readonly start: number;
@@ -31,7 +31,7 @@ export function findRows(
   query: SearchRange & { readonly tenants: readonly string[] },
 ): Iterable<ShardRows> {
   const tenants = new Set(query.tenants);
-  const runs: Run[] = [];
+  const rowRanges: RowRange[] = [];
   let rows = new Uint32Array(0);
   let count = 0;
   for (const partition of partitions) {
@@ -43,17 +43,17 @@ export function findRows(
           const row = list.at(position);
           if (partition.rowOverlaps(row, query)) rows[count++] = row;
         }
-        if (count > start) runs.push({ partition, shard, start, end: count });
+        if (count > start) rowRanges.push({ partition, shard, start, end: count });
       }
     }
   }
-  return byShard(runs, rows);
+  return byShard(rowRanges, rows);
 }
 
-function* byShard(runs: readonly Run[], rows: Uint32Array): Generator<ShardRows> {
-  const shards = [...Map.groupBy(runs, ({ shard }) => shard)].sort(([a], [b]) => a - b);
+function* byShard(rowRanges: readonly RowRange[], rows: Uint32Array): Generator<ShardRows> {
+  const shards = [...Map.groupBy(rowRanges, ({ shard }) => shard)].sort(([a], [b]) => a - b);
   for (const [shard, ofShard] of shards) {
-    for (const [partition, ofTenants] of Map.groupBy(ofShard, (run) => run.partition)) {
+    for (const [partition, ofTenants] of Map.groupBy(ofShard, (rowRange) => rowRange.partition)) {
       const lists = ofTenants.map(({ start, end }) => rows.subarray(start, end));
       yield { partition, shard, rows: lists.length === 1 ? lists[0]! : joined(partition, lists) };
     }

@@ -27,8 +27,8 @@ function summed(run: DeletingState, number: number): { outputs: BlockMeta[]; sum
   const [only] = merged!.datasets;
   const origin =
     job.deletionsUpTo > 0 ? { origin: { ...merged!.origin!, deletionsApplied: job.deletionsUpTo } } : {};
-  const output = { ...merged!, ...origin, kind: job.targetKind!, datasets: [{ ...only!, profileCount: 1 }] };
-  return { outputs: [output], summedRows: only!.profileCount - 1 };
+  const output = { ...merged!, ...origin, kind: job.targetKind!, datasets: [{ ...only!, rowCount: 1 }] };
+  return { outputs: [output], summedRows: only!.rowCount - 1 };
 }
 
 function jobOf({ state }: DeletingState, number: number): CompactionJob {

@@ -105,7 +105,7 @@ class Run {
   #segment(): BlockMeta {
     const tenants = ["acme", "globex", "umbrella"].filter(() => this.random.next() < 0.6);
     const datasets = (tenants.length > 0 ? tenants : ["acme"]).map((tenant) =>
-      dataset({ tenant, profileCount: 1 + Math.floor(this.random.next() * 9) }),
+      dataset({ tenant, rowCount: 1 + Math.floor(this.random.next() * 9) }),
     );
     const skewMs = Math.floor((this.random.next() - 0.5) * 20_000);
     return block(ulidAt(this.nowMs + skewMs, this.random), {

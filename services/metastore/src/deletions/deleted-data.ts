@@ -166,7 +166,7 @@ function addRow(
     isAffected = true;
     isCovered &&=
       scope.isWhole && dataset.minTimeMs >= deletion.startMs && dataset.maxTimeMs < deletion.endMs;
-    sum.profiles += dataset.profileCount;
+    sum.profiles += dataset.rowCount;
     sum.sizeBytes += dataset.sizeBytes;
   });
   if (!isAffected) return;

@@ -210,7 +210,7 @@ describe("blocks with deleted rows", () => {
       kind: kindOfLevel(level),
     });
     expect(run.state.deletions.ofBlocks([source.id], number).map((one) => one.number)).toEqual([number]);
-    const fewer = written(source, number, { datasets: [from(0, 10, { profileCount: 2 })] });
+    const fewer = written(source, number, { datasets: [from(0, 10, { rowCount: 2 })] });
     expect(run.finish(claim!, [fewer], { acme: 1 }).rejections).toEqual([]);
     expect(run.visible()).toEqual(["shop"]);
     run.nowMs += 10 * run.settings.rewriteDelayMs;
@@ -243,7 +243,7 @@ describe("blocks with deleted rows", () => {
     const output = block(idAt(1), {
       kind: kindOfLevel(1),
       tenant: "acme",
-      datasets: [from(0, 10, { profileCount: 60 })],
+      datasets: [from(0, 10, { rowCount: 60 })],
     });
     expect(run.finish(claim!, [output]).rejections).toEqual([]);
     expect(run.visible()).toEqual(["shop-0"]);

@@ -9,8 +9,8 @@ import { outputsRejection } from "./check-outputs.ts";
 
 const random = seededRandom(1);
 const idAt = (second: number): string => ulidAt(START_MS + second * 1_000, random);
-const acme = dataset({ profileCount: 3 });
-const umbrella = dataset({ tenant: "umbrella", profileCount: 5 });
+const acme = dataset({ rowCount: 3 });
+const umbrella = dataset({ tenant: "umbrella", rowCount: 5 });
 const sources = [block(idAt(0), { datasets: [acme, umbrella] }), block(idAt(1), { datasets: [acme] })];
 const merged = mergedBlocks(sources, random);
 const [ofAcme, ofUmbrella] = merged as [BlockMeta, BlockMeta];
@@ -44,7 +44,7 @@ describe("the outputs of a job", () => {
   });
 
   it("may lack duplicate rows", () => {
-    const fewer = { ...ofAcme, datasets: [{ ...ofAcme.datasets[0]!, profileCount: 4 }] };
+    const fewer = { ...ofAcme, datasets: [{ ...ofAcme.datasets[0]!, rowCount: 4 }] };
     expect(rejection([fewer, ofUmbrella], 2)).toBeUndefined();
   });
 
@@ -94,8 +94,8 @@ describe("the outputs of a job that applies deletions", () => {
     ...one,
     origin: { sources: [], outputCount: 2, deletionsApplied },
   });
-  const withRows = (one: BlockMeta, profileCount: number): BlockMeta =>
-    applied({ ...one, datasets: [{ ...one.datasets[0]!, profileCount }] });
+  const withRows = (one: BlockMeta, rowCount: number): BlockMeta =>
+    applied({ ...one, datasets: [{ ...one.datasets[0]!, rowCount }] });
 
   it.each<[string, readonly BlockMeta[], number, [string, number][]]>([
     ["lack deleted rows", [withRows(ofAcme, 4), applied(ofUmbrella)], 0, [["acme", 2]]],
@@ -154,7 +154,7 @@ describe("the outputs of a job that applies deletions", () => {
   it("keep the level of the source in a rewrite", () => {
     const own = [block(idAt(0), { kind: kindOfLevel(2), tenant: "acme", datasets: [acme] })];
     const rewrite = { ...terms, job: { isRewrite: true, deletionsUpTo: 7 } };
-    const output = { ...applied(own[0]!), id: idAt(5), datasets: [{ ...acme, profileCount: 2 }] };
+    const output = { ...applied(own[0]!), id: idAt(5), datasets: [{ ...acme, rowCount: 2 }] };
     const dropped = reportOf({ duplicateRows: 0, deletedRows: new Map([["acme", 1]]), summedRows: 0 });
     expect(outputsRejection(own, [output], dropped, rewrite)).toBeUndefined();
     expect(outputsRejection(own, [{ ...output, kind: kindOfLevel(3) }], dropped, rewrite)).toMatch(
@@ -165,12 +165,12 @@ describe("the outputs of a job that applies deletions", () => {
 
 describe("the outputs of a past-day job", () => {
   const own = [0, 1].map((second) =>
-    block(idAt(second), { kind: kindOfLevel(3), tenant: "acme", datasets: [dataset({ profileCount: 4 })] }),
+    block(idAt(second), { kind: kindOfLevel(3), tenant: "acme", datasets: [dataset({ rowCount: 4 })] }),
   );
   const output = {
     ...mergedBlocks(own, random)[0]!,
     kind: kindOfLevel(5),
-    datasets: [dataset({ profileCount: 2 })],
+    datasets: [dataset({ rowCount: 2 })],
   };
   const job = { isRewrite: false, deletionsUpTo: 0, targetKind: kindOfLevel(5) };
 

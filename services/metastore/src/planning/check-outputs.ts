@@ -5,7 +5,7 @@ import type { CompactionJob } from "../compaction/job-table.ts";
 
 /** The fields of a block in which a job's sources and its outputs are compared. */
 interface CheckedRows extends Omit<BlockSummary, "datasets"> {
-  readonly datasets: readonly { readonly tenant: string; readonly profileCount: number }[];
+  readonly datasets: readonly { readonly tenant: string; readonly rowCount: number }[];
 }
 
 /**
@@ -93,7 +93,7 @@ export function rollupRejection(
 function rowsByTenant(blocks: readonly CheckedRows[]): Map<string, number> {
   const rows = new Map<string, number>();
   for (const { datasets } of blocks) {
-    for (const { tenant, profileCount } of datasets) rows.set(tenant, (rows.get(tenant) ?? 0) + profileCount);
+    for (const { tenant, rowCount } of datasets) rows.set(tenant, (rows.get(tenant) ?? 0) + rowCount);
   }
   return rows;
 }

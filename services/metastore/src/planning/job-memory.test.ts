@@ -18,7 +18,7 @@ const CORES_20 = {
   stacktraceCount: 332_000,
   symbolBytes: 1_704_000,
   seriesCount: 41,
-  profileCount: 1_600,
+  rowCount: 1_600,
   sampleCount: 2_272_000,
 };
 const CORES_120 = {
@@ -26,7 +26,7 @@ const CORES_120 = {
   stacktraceCount: 777_000,
   symbolBytes: 2_038_000,
   seriesCount: 246,
-  profileCount: 9_600,
+  rowCount: 9_600,
   sampleCount: 13_630_000,
 };
 
@@ -68,10 +68,10 @@ describe("a job", () => {
       jobMib: 80,
       want: 4,
     },
-    { name: "many rows", fields: () => ({ profileCount: 150_000 }), jobMib: SMALL_MIB, want: 3 },
+    { name: "many rows", fields: () => ({ rowCount: 150_000 }), jobMib: SMALL_MIB, want: 3 },
     {
       name: "many series",
-      fields: () => ({ seriesCount: 20_000, profileCount: 20_000 }),
+      fields: () => ({ seriesCount: 20_000, rowCount: 20_000 }),
       jobMib: SMALL_MIB,
       want: 3,
     },

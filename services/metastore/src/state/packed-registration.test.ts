@@ -54,7 +54,7 @@ describe("a packed registration", () => {
     const state = new MetastoreState();
     state.apply(command(withCorruptPayload(block(id))));
     expect(state.index.get(id)?.datasets).toMatchObject([{ service: "shop", sections: [] }]);
-    expect(state.index.summary(id)?.datasets).toMatchObject([{ tenant: "acme", profileCount: 0 }]);
+    expect(state.index.summary(id)?.datasets).toMatchObject([{ tenant: "acme", rowCount: 0 }]);
     expect(applyDecisions(state, dropsOf([{ id }], "unwanted"), state.now).skipped).toEqual([]);
   });
 });

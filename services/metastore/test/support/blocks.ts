@@ -61,7 +61,7 @@ export function dataset(fields: Partial<DatasetMeta> = {}): DatasetMeta {
     ],
     labelSets: [labelsOf(service, CPU)],
     seriesCount: 2,
-    profileCount: 3,
+    rowCount: 3,
     sampleCount: 4_000,
     stacktraceCount: 1,
     symbolBytes: 100,

@@ -168,7 +168,7 @@ export class BucketHistory {
 export function metaOf({ rows, ...fields }: StoredBlock): BlockMeta {
   const datasets = Array.from(
     Map.groupBy(rows, (row) => row.split(" ")[0]!),
-    ([tenant, own], at) => dataset({ tenant, offset: 400 * at, profileCount: own.length }),
+    ([tenant, own], at) => dataset({ tenant, offset: 400 * at, rowCount: own.length }),
   );
   return block(fields.id, { ...fields, datasets });
 }

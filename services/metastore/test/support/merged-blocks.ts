@@ -22,7 +22,7 @@ export function mergedBlocks(sources: readonly BlockMeta[], random: Random): Blo
       ...first!,
       minTimeMs: Math.min(...datasets.map(({ minTimeMs }) => minTimeMs)),
       maxTimeMs: Math.max(...datasets.map(({ maxTimeMs }) => maxTimeMs)),
-      profileCount: rowsOf(datasets),
+      rowCount: rowsOf(datasets),
     };
     const { minTimeMs, maxTimeMs } = merged;
     return {
@@ -41,6 +41,6 @@ export function mergedBlocks(sources: readonly BlockMeta[], random: Random): Blo
   });
 }
 
-export function rowsOf(datasets: readonly Pick<DatasetMeta, "profileCount">[]): number {
-  return datasets.reduce((sum, { profileCount }) => sum + profileCount, 0);
+export function rowsOf(datasets: readonly Pick<DatasetMeta, "rowCount">[]): number {
+  return datasets.reduce((sum, { rowCount }) => sum + rowCount, 0);
 }

@@ -20,7 +20,7 @@ import { Cutoffs } from "../../src/leader/retention/cutoffs.ts";
 import { metastoreMetrics } from "../../src/metrics/metrics.ts";
 import { rebuildIndex, type RebuildOptions } from "../../src/recovery/rebuild/rebuild-index.ts";
 import { Completeness } from "../../src/recovery/completeness.ts";
-import { RebuildRun } from "../../src/recovery/rebuild/rebuild-run.ts";
+import { RebuildContext } from "../../src/recovery/rebuild/rebuild-context.ts";
 import type { CommandEnvelope } from "../../src/state/command-codec.ts";
 import { MetastoreState } from "../../src/state/metastore-state.ts";
 import { checksummedObject, putObjects } from "./block-objects.ts";
@@ -61,7 +61,7 @@ export class StoredState extends DeletingState {
   /** Returns the number of a tenant's rows in the index. Each segment has one. */
   rowCount(tenant = "acme"): number {
     const datasets = this.ids.flatMap((id) => this.state.index.get(id)!.datasets);
-    return datasets.reduce((sum, one) => sum + (one.tenant === tenant ? one.profileCount : 0), 0);
+    return datasets.reduce((sum, one) => sum + (one.tenant === tenant ? one.rowCount : 0), 0);
   }
 
   async store(meta: Partial<BlockMeta> & { readonly id: string }): Promise<BlockMeta> {
@@ -74,7 +74,7 @@ export class StoredState extends DeletingState {
   async push(tenants = ["acme"], timeMs?: number): Promise<BlockMeta> {
     const times = timeMs === undefined ? {} : { minTimeMs: timeMs, maxTimeMs: timeMs };
     const datasets = tenants.map((tenant, at) =>
-      dataset({ tenant, offset: 400 * at, profileCount: 1, ...times }),
+      dataset({ tenant, offset: 400 * at, rowCount: 1, ...times }),
     );
     const meta = await this.store({ id: ulidAt(++this.nowMs, this.random), datasets });
     this.register(meta);
@@ -188,10 +188,10 @@ export class StoredState extends DeletingState {
       isSuspended: () => false,
     });
     const deps = { ...this.deps, registry: new BlockRegistry(this.deps), term, completeness };
-    const run = new RebuildRun(deps, create(RebuildIndexResponseSchema), signal);
+    const context = new RebuildContext(deps, create(RebuildIndexResponseSchema), signal);
     await this.syncDeletions();
-    await rebuildIndex(run, { sinceMs: 0, dropsMissing: false, ...options });
-    return run.report;
+    await rebuildIndex(context, { sinceMs: 0, dropsMissing: false, ...options });
+    return context.report;
   }
 
   #counted<Result>(result: Result): Result {

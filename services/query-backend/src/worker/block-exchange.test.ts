@@ -25,7 +25,7 @@ function block(id: number, offsets: readonly number[]): BlockMeta {
       sections: [],
       labelSets: [],
       seriesCount: 1,
-      profileCount: 1,
+      rowCount: 1,
       sampleCount: 1,
       stacktraceCount: 1,
       symbolBytes: 100,

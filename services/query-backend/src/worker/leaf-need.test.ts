@@ -8,7 +8,7 @@ import { leafNeed } from "./leaf-need.ts";
 const WORKING_BYTES = 256 * 2 ** 20;
 
 function bytesFor(kind: "tree" | "pprof", datasetCount: number, sharedStackCount = 0): number {
-  const dataset = { seriesCount: 1, profileCount: 10, stacktraceCount: 1_000, symbolBytes: 20_000 };
+  const dataset = { seriesCount: 1, rowCount: 10, stacktraceCount: 1_000, symbolBytes: 20_000 };
   const leaf = create(InvokeRequestSchema, {
     blocks: Array.from({ length: datasetCount }, () => ({ datasets: [dataset] })),
     queries: [{ query: { case: kind, value: {} } }],

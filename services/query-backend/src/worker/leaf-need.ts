@@ -90,10 +90,10 @@ export function leafNeed(
   };
 }
 
-function rowBytesOf({ seriesCount, profileCount, sections }: Dataset): number {
+function rowBytesOf({ seriesCount, rowCount, sections }: Dataset): number {
   const labels = sections.find(({ kind }) => kind === SectionKind.SERIES || kind === SectionKind.ROWS);
   const labelBytes = BYTES_PER.labelByte * Number(labels?.rawSizeBytes ?? 0);
-  return BYTES_PER.dataset + BYTES_PER.series * seriesCount + BYTES_PER.row * profileCount + labelBytes;
+  return BYTES_PER.dataset + BYTES_PER.series * seriesCount + BYTES_PER.row * rowCount + labelBytes;
 }
 
 function stackBytesOf({ stacktraceCount, symbolBytes, sampleCount }: Dataset): number {

@@ -19,7 +19,7 @@ describe("a planned block", () => {
 
   it("is the same, with its deletions, whether the metastore packs the blocks or not", () => {
     const extent = { minTimeMs: 1, maxTimeMs: 2, sizeBytes: 8 };
-    const counts = { seriesCount: 1, profileCount: 1, sampleCount: 1, stacktraceCount: 1, symbolBytes: 100 };
+    const counts = { seriesCount: 1, rowCount: 1, sampleCount: 1, stacktraceCount: 1, symbolBytes: 100 };
     const datasets = [
       { tenant: "acme", service: "shop", offset: 0, sections: [], labelSets: [], ...extent, ...counts },
     ];

@@ -18,14 +18,14 @@ import type { Decision } from "../../compaction/decision.ts";
 import type { LeftOutBlock } from "../../compaction/left-out-blocks.ts";
 import { chooseBlocks } from "./choose-blocks.ts";
 import type { FoundBlock } from "./read-shard.ts";
-import type { RebuildRun } from "./rebuild-run.ts";
+import type { RebuildContext } from "./rebuild-context.ts";
 
 /** Returns the objects that a block has replaced, as far as the index remembers them. */
 export type SourcesOf = (id: string) => readonly BlockRef[];
 
-export function* indexSources(run: RebuildRun): Stepwise<SourcesOf> {
+export function* indexSources(context: RebuildContext): Stepwise<SourcesOf> {
   const byReplacement = new Map<string, BlockRef[]>();
-  for (const tombstone of run.deps.state().compaction.tombstones.all()) {
+  for (const tombstone of context.deps.state().compaction.tombstones.all()) {
     yield;
     if (tombstone.cause === "corrupt") continue;
     for (const id of tombstone.replacements) {
@@ -44,17 +44,17 @@ export function* indexSources(run: RebuildRun): Stepwise<SourcesOf> {
  * @param unknown - the merged blocks of its tenant and shard that the index doesn't know.
  */
 export async function unknownReplacements(
-  run: RebuildRun,
+  context: RebuildContext,
   block: BlockRef,
   unknown: readonly FoundBlock[],
 ): Promise<FoundBlock[] | undefined> {
-  const { deletions, index } = run.deps.state();
+  const { deletions, index } = context.deps.state();
   if (block.kind.type === "rollup" || deletions.affected.get(block.id)?.isCovered) return [];
   const timeMs = ulidTimeMs(block.id);
   for (const other of unknown.filter((one) => one.oldestMs <= timeMs && mayHaveReplaced(one, block))) {
     // `origin.sources` names only direct sources, so across several merges we go by the times.
     if (compareKinds(other.kind, nextKind(block.kind)) > 0) return [other];
-    const { meta } = await run.readAgain(other);
+    const { meta } = await context.readAgain(other);
     // A source of `other` may be a rewrite of `block`, with a new ID but the same time. With the
     // same kind, `other` may be the original of `block`, or a merge of fewer sources: compare the
     // rows.
@@ -72,7 +72,7 @@ export async function unknownReplacements(
  * Returns the blocks that have all of their profiles now, or undefined if some may be lost.
  */
 export async function repeatedMerges(
-  run: RebuildRun,
+  context: RebuildContext,
   sources: readonly BlockRef[],
   { found, unknown }: Record<"found" | "unknown", readonly FoundBlock[]>,
 ): Promise<FoundBlock[] | undefined> {
@@ -80,7 +80,7 @@ export async function repeatedMerges(
   const blocks = found.filter(({ id }) => ids.has(id));
   const gone = sources.filter((source) => !blocks.some(({ id }) => source.id === id));
   for (const source of gone) {
-    const replacements = await unknownReplacements(run, source, unknown);
+    const replacements = await unknownReplacements(context, source, unknown);
     if (!replacements) return undefined;
     blocks.push(...replacements);
   }
@@ -93,7 +93,7 @@ export async function repeatedMerges(
  * that block or done without it. Returns the block that shows this, or undefined if there is none.
  */
 export async function laterMerge(
-  run: RebuildRun,
+  context: RebuildContext,
   block: BlockRef,
   { sources, unknown }: { readonly sources: readonly BlockRef[]; readonly unknown: readonly FoundBlock[] },
 ): Promise<FoundBlock[] | undefined> {
@@ -102,7 +102,7 @@ export async function laterMerge(
   for (const other of unknown) {
     const isAround = other.oldestMs <= ulidTimeMs(block.id) && ulidTimeMs(other.id) >= startMs;
     if (!isAround || compareKinds(other.kind, block.kind) <= 0) continue;
-    const lineage = (await run.readAgain(other)).meta.origin?.lineage;
+    const lineage = (await context.readAgain(other)).meta.origin?.lineage;
     if (lineage && SegmentSet.parse(lineage.segments).overlaps(segments)) return [other];
   }
   return undefined;
@@ -113,11 +113,11 @@ export async function laterMerge(
  * all its rows. A source that is faulty or removed can be replaced with its own sources.
  */
 export async function intactSources(
-  run: RebuildRun,
+  context: RebuildContext,
   block: BlockRef,
   sourcesOf: SourcesOf,
 ): Promise<string[] | undefined> {
-  const { index } = run.deps.state();
+  const { index } = context.deps.state();
   const wantedRows = rowsOf(index.summary(block.id), block.tenant);
   const isSum = block.kind.type === "downsampled";
   const sources = [];
@@ -127,7 +127,7 @@ export async function intactSources(
     const direct = sourcesOf(id);
     // A downsampled block has fewer rows than its sources, so counting cannot reveal a lost one.
     if (direct.length === 0 && isSum && !isBelowMaxLevel(kind)) return undefined;
-    const read = async (source: BlockRef) => ({ source, outcome: await run.read(source) });
+    const read = async (source: BlockRef) => ({ source, outcome: await context.read(source) });
     for await (const { source, outcome } of mapAhead(direct, CONCURRENT_META_READS, read)) {
       if (outcome.type !== "read") faulty.set(source.id, source.kind);
       else if (rowsOf(outcome.meta, block.tenant) > 0)
@@ -136,7 +136,7 @@ export async function intactSources(
   }
   // After an earlier rebuild, the sources that the tombstones (records of replaced blocks) name may
   // be mere leftovers, or duplicate each other.
-  const { chosen } = await run.compute(chooseBlocks(sources));
+  const { chosen } = await context.compute(chooseBlocks(sources));
   const rows = sources.reduce(
     (sum, source) => sum + (chosen.has(source.id) ? rowsOf(source, block.tenant) : 0),
     0,
@@ -182,5 +182,5 @@ function leaveOut(block: Omit<LeftOutBlock, "sinceMs">): Decision {
 }
 
 function rowsOf(block: Pick<BlockSummary, "datasets"> | undefined, tenant: string): number {
-  return block?.datasets.reduce((sum, one) => sum + (one.tenant === tenant ? one.profileCount : 0), 0) ?? 0;
+  return block?.datasets.reduce((sum, one) => sum + (one.tenant === tenant ? one.rowCount : 0), 0) ?? 0;
 }

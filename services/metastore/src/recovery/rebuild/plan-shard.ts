@@ -19,7 +19,7 @@ import {
   unknownReplacements,
 } from "./faulty-blocks.ts";
 import { type FaultyBlock, type FoundBlock, type ShardContent, tenantsOf } from "./read-shard.ts";
-import type { RebuildRun } from "./rebuild-run.ts";
+import type { RebuildContext } from "./rebuild-context.ts";
 
 /** The changes that make a shard's index match the bucket. They must be made in this order. */
 export interface ShardPlan {
@@ -58,16 +58,16 @@ const CONCURRENT_GROUPS = 8;
 
 /** Plans the rebuild of one shard's index. It reads from the bucket, but changes nothing. */
 export function planShard(
-  run: RebuildRun,
+  context: RebuildContext,
   content: ShardContent,
   options: { readonly dropsMissing: boolean },
 ): Promise<ShardPlan> {
   // Drop no missing block while any object is unreadable, since that may be one of its sources.
-  return new ShardPlanner(run, content, options.dropsMissing && !run.hasUnreadable).plan();
+  return new ShardPlanner(context, content, options.dropsMissing && !context.hasUnreadable).plan();
 }
 
 class ShardPlanner {
-  readonly #run: RebuildRun;
+  readonly #run: RebuildContext;
   readonly #state: MetastoreState;
   readonly #content: ShardContent;
   readonly #dropsMissing: boolean;
@@ -82,9 +82,9 @@ class ShardPlanner {
   readonly #additions: Addition[] = [];
   readonly #discards = new Map<string, Decision & { type: "discard-object" }>();
 
-  constructor(run: RebuildRun, content: ShardContent, dropsMissing: boolean) {
-    this.#run = run;
-    this.#state = run.deps.state();
+  constructor(context: RebuildContext, content: ShardContent, dropsMissing: boolean) {
+    this.#run = context;
+    this.#state = context.deps.state();
     this.#content = content;
     this.#dropsMissing = dropsMissing;
   }
@@ -149,14 +149,14 @@ class ShardPlanner {
     found: readonly FoundBlock[],
     sourcesOf: SourcesOf,
   ): Promise<Map<FaultyBlock, Substitute>> {
-    const run = this.#run;
+    const context = this.#run;
     const unknown = found.filter(
       ({ id, kind }) => kind.type !== "segment" && !this.#state.compaction.isKnown(id),
     );
     const substitutes = new Map<FaultyBlock, Substitute>();
     for (const block of faulty.filter(({ readFailure }) => readFailure?.kind !== "unreadable")) {
-      await run.pass();
-      const sources = !run.hasUnreadable && (await intactSources(run, block, sourcesOf));
+      await context.pass();
+      const sources = !context.hasUnreadable && (await intactSources(context, block, sourcesOf));
       if (sources) {
         const ids = new Set(sources);
         const blocks = found.filter(({ id }) => ids.has(id));
@@ -164,10 +164,11 @@ class ShardPlanner {
         if (blocks.length === sources.length) substitutes.set(block, { sources, blocks });
         continue;
       }
-      let blocks = await unknownReplacements(run, block, unknown);
-      if (block.readFailure) blocks ??= await repeatedMerges(run, sourcesOf(block.id), { found, unknown });
+      let blocks = await unknownReplacements(context, block, unknown);
       if (block.readFailure)
-        blocks ??= await laterMerge(run, block, { sources: sourcesOf(block.id), unknown });
+        blocks ??= await repeatedMerges(context, sourcesOf(block.id), { found, unknown });
+      if (block.readFailure)
+        blocks ??= await laterMerge(context, block, { sources: sourcesOf(block.id), unknown });
       if (blocks) substitutes.set(block, { blocks });
     }
     return substitutes;
@@ -200,19 +201,19 @@ class ShardPlanner {
 
   /** Drops a faulty block that has no sources left, if we may, and otherwise reports it. */
   #planLost(block: FaultyBlock, isUnneeded: boolean): void {
-    const run = this.#run;
+    const context = this.#run;
     const { readFailure } = block;
     if (readFailure?.kind === "unreadable") return;
     const stays = !isUnneeded && !this.#mayDrop(block);
     if (readFailure || stays)
-      run.noteProblem(
+      context.noteProblem(
         readFailure ?? { key: blockObjectKey(block), kind: "missing", reason: "its object does not exist" },
       );
     if (stays) return;
-    if (!isUnneeded) run.report.dropped++;
+    if (!isUnneeded) context.report.dropped++;
     this.#forgotten.add(block.id);
     // The object may turn up again, or be repaired.
-    run.hasLeftovers = true;
+    context.hasLeftovers = true;
   }
 
   /**

@@ -4,7 +4,7 @@ import type { BlockRef } from "../../block-index/block-ref.ts";
 import { type ObjectRejection, CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import { isUnwanted } from "../../planning/removals.ts";
 import { oldestMsOf } from "./choose-blocks.ts";
-import type { RebuildRun } from "./rebuild-run.ts";
+import type { RebuildContext } from "./rebuild-context.ts";
 
 /** An index rebuild holds one of these for each block of a shard, so keep it small. */
 export interface FoundBlock extends BlockRef {
@@ -37,10 +37,13 @@ export interface ShardContent {
  * Reads the metadata of the blocks in which a shard's index and bucket differ, and of the
  * registered blocks that may overlap them.
  */
-export async function readShard(run: RebuildRun, differences: readonly BlockRef[]): Promise<ShardContent> {
-  const { index } = run.deps.state();
+export async function readShard(
+  context: RebuildContext,
+  differences: readonly BlockRef[],
+): Promise<ShardContent> {
+  const { index } = context.deps.state();
   const content: ShardContent = { blocks: [], faulty: [], unwanted: [], unusable: [] };
-  await readInto(content, run, differences);
+  await readInto(content, context, differences);
   const { shard } = differences[0]!;
   const read = new Set(
     [...content.blocks, ...content.faulty].filter(({ id }) => index.has(id)).map(({ id }) => id),
@@ -48,7 +51,7 @@ export async function readShard(run: RebuildRun, differences: readonly BlockRef[
   const sinceMs = content.blocks.reduce((min, { oldestMs }) => Math.min(min, oldestMs), Infinity);
   const isWanted = (block: BlockRef) =>
     block.shard === shard && block.kind.type !== "rollup" && !read.has(block.id);
-  await readInto(content, run, await run.compute(index.findRefs(sinceMs, isWanted)));
+  await readInto(content, context, await context.compute(index.findRefs(sinceMs, isWanted)));
   return content;
 }
 
@@ -60,13 +63,17 @@ export function tenantsOf({
   return [...new Set(datasets.map(({ tenant }) => tenant))];
 }
 
-async function readInto(content: ShardContent, run: RebuildRun, blocks: readonly BlockRef[]): Promise<void> {
-  const { index, compaction } = run.deps.state();
+async function readInto(
+  content: ShardContent,
+  context: RebuildContext,
+  blocks: readonly BlockRef[],
+): Promise<void> {
+  const { index, compaction } = context.deps.state();
   const isDropped = (id: string): boolean =>
     compaction.tombstones.isPresent(id) && isUnwanted({ index, compaction }, id);
-  const read = async (block: BlockRef) => ({ block, outcome: await run.read(block) });
+  const read = async (block: BlockRef) => ({ block, outcome: await context.read(block) });
   for await (const { block, outcome } of mapUnordered(blocks, CONCURRENT_META_READS, read)) {
-    run.report.read++;
+    context.report.read++;
     if (outcome.type === "read") {
       const found = foundBlock(block, outcome.meta);
       const sources = outcome.meta.origin?.sources ?? [];
@@ -86,7 +93,7 @@ async function readInto(content: ShardContent, run: RebuildRun, blocks: readonly
         tenants: tenantsOf(index.summary(block.id)!),
       });
     if (readFailure && (readFailure.kind === "unreadable" || !compaction.isKnown(block.id)))
-      run.noteProblem(readFailure);
+      context.noteProblem(readFailure);
     if (readFailure && readFailure.kind !== "unreadable" && !compaction.isKnown(block.id))
       content.unusable.push({ ...block, reason: readFailure.reason });
   }

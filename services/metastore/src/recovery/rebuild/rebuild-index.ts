@@ -16,7 +16,7 @@ import { inCommands } from "../command-batches.ts";
 import { dropExpired, finishIndex } from "./finish-index.ts";
 import { type Addition, planShard, type ShardPlan } from "./plan-shard.ts";
 import { RebuildProgress } from "./rebuild-progress.ts";
-import type { RebuildRun } from "./rebuild-run.ts";
+import type { RebuildContext } from "./rebuild-context.ts";
 import { readShard } from "./read-shard.ts";
 
 export interface RebuildOptions {
@@ -46,38 +46,39 @@ const TOKEN_GAP = 1_000_000;
  * @throws {FailedPreconditionError} if a block has a format that this build cannot read.
  * @throws {UnavailableError} if the bucket or the log fails. The call can be retried.
  */
-export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Promise<void> {
-  const { clock, completeness, logger, state } = run.deps;
-  const { report } = run;
-  await dropExpired(run);
+export async function rebuildIndex(context: RebuildContext, options: RebuildOptions): Promise<void> {
+  const { clock, completeness, logger, state } = context.deps;
+  const { report } = context;
+  await dropExpired(context);
   const requests = state().compaction.rebuildRequests;
-  const differences = Map.groupBy(await findDifferences(run, options), ({ shard }) => shard);
+  const differences = Map.groupBy(await findDifferences(context, options), ({ shard }) => shard);
   if (requests === 0 && differences.size === 0) return;
   // The request in the log makes the next leader go on if we stop halfway.
-  if (requests === 0) await run.record([{ type: "request-rebuild" }]);
-  const progress = new RebuildProgress(run);
+  if (requests === 0) await context.record([{ type: "request-rebuild" }]);
+  const progress = new RebuildProgress(context);
   await progress.start(differences);
   for (const ageMs of URGENT_AGES_MS)
-    for (const blocks of differences.values()) await addRecent(run, blocks, clock.nowMs() - ageMs, progress);
+    for (const blocks of differences.values())
+      await addRecent(context, blocks, clock.nowMs() - ageMs, progress);
   // Lists are emptied as we go, so that their memory is free by the time that the index needs it.
   const planFor = async (blocks: BlockRef[]) =>
-    planShard(run, await readShard(run, blocks.splice(0)), options);
+    planShard(context, await readShard(context, blocks.splice(0)), options);
   for (const [shard, blocks] of differences) {
     const plan = await planFor(blocks);
     // If we fail before the additions, the next attempt finds an index that lacks old profiles.
-    if (takesBlocksOut(plan)) completeness.trust(run.term, 0);
+    if (takesBlocksOut(plan)) completeness.trust(context.term, 0);
     // In this order, no query finds a profile twice, and no intact object is discarded too early.
-    await run.record(plan.departures);
-    await register(run, drain(plan.additions));
-    await run.record(plan.discards);
+    await context.record(plan.departures);
+    await register(context, drain(plan.additions));
+    await context.record(plan.discards);
     await progress.update(shard, []);
   }
-  await finishIndex(run, options);
+  await finishIndex(context, options);
   report.blockCount = state().index.blockCount;
-  if (run.hasUnreadable) return;
-  const lastToken = Math.max(run.lastToken + TOKEN_GAP, Math.floor(clock.nowMs()));
-  const { hasLeftovers } = run;
-  await run.record([{ type: "finish-rebuild", requestCount: requests || 1, lastToken, hasLeftovers }]);
+  if (context.hasUnreadable) return;
+  const lastToken = Math.max(context.lastToken + TOKEN_GAP, Math.floor(clock.nowMs()));
+  const { hasLeftovers } = context;
+  await context.record([{ type: "finish-rebuild", requestCount: requests || 1, lastToken, hasLeftovers }]);
   const { added, discarded, dropped, problemCounts } = report;
   logger.info("the index has caught up with the bucket", { added, discarded, dropped, ...problemCounts });
   if ("missing" in problemCounts)
@@ -96,7 +97,7 @@ export async function rebuildIndex(run: RebuildRun, options: RebuildOptions): Pr
  * like any other older copy, and may choose differently.
  */
 async function addRecent(
-  run: RebuildRun,
+  context: RebuildContext,
   differences: readonly BlockRef[],
   sinceMs: number,
   progress: RebuildProgress,
@@ -107,14 +108,16 @@ async function addRecent(
   const isRecent = ({ id }: BlockRef): boolean => ulidTimeMs(id) >= sinceMs;
   const recent = differences.filter(isRecent);
   if (recent.length === 0 || recent.length === differences.length) return;
-  const trial = run.trial();
+  const trial = context.trial();
   const content = await readShard(trial, recent);
   // A faulty block in the index may bar others, until the full pass finds its replacement.
   if (content.faulty.length > 0) return;
   const plan = await planShard(trial, content, { dropsMissing: false });
   if (takesBlocksOut(plan) || trial.hasUnreadable) return;
-  await register(run, plan.additions);
-  await run.record(plan.discards.filter((decision) => "cause" in decision && decision.cause === "partial"));
+  await register(context, plan.additions);
+  await context.record(
+    plan.discards.filter((decision) => "cause" in decision && decision.cause === "partial"),
+  );
   await progress.update(
     shard,
     differences.filter((block) => !isRecent(block)),
@@ -130,19 +133,19 @@ function takesBlocksOut({ departures }: ShardPlan): boolean {
  * quarantined (left out of compaction as faulty). The unknown objects have their
  * {@link presumedKind}.
  */
-async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Promise<BlockRef[]> {
-  const { index, compaction } = run.deps.state();
+async function findDifferences(context: RebuildContext, { sinceMs }: RebuildOptions): Promise<BlockRef[]> {
+  const { index, compaction } = context.deps.state();
   const { notes, tombstones } = compaction;
   const found = new Set<string>();
   const unknown: BlockRef[] = [];
   const oldSegments: BlockRef[] = [];
   const tombstoned: BlockRef[] = [];
   let lastTenant = "";
-  for await (const { key, sizeBytes, modifiedUnixMs } of listBlockObjects(run.deps, run.signal)) {
-    run.report.listed++;
+  for await (const { key, sizeBytes, modifiedUnixMs } of listBlockObjects(context.deps, context.signal)) {
+    context.report.listed++;
     const parts = parseBlockKey(key);
     if (!parts && sinceMs === 0)
-      run.noteProblem({ key, kind: "foreign", reason: "it is not the key of a block" });
+      context.noteProblem({ key, kind: "foreign", reason: "it is not the key of a block" });
     if (!parts) continue;
     // A slice of a string keeps the whole string alive, here perhaps a page of the listing.
     const id = Buffer.from(parts.id).toString();
@@ -154,8 +157,8 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     else (block.kind.type === "segment" && modifiedUnixMs < sinceMs ? oldSegments : unknown).push(block);
   }
   // A block may have been registered after the listing had passed its key.
-  const unlisted = await run.compute(index.findRefs(0, ({ id }) => !found.has(id)));
-  const missing = await missingBlocks(run.deps.objectStore, unlisted, run.signal);
+  const unlisted = await context.compute(index.findRefs(0, ({ id }) => !found.has(id)));
+  const missing = await missingBlocks(context.deps.objectStore, unlisted, context.signal);
   const quarantined = notes
     .all()
     .flatMap(([id]) => (notes.isQuarantined(id) && found.has(id) && index.blockRef(id)) || []);
@@ -172,7 +175,7 @@ async function findDifferences(run: RebuildRun, { sinceMs }: RebuildOptions): Pr
     !notes.isQuarantined(id) &&
     (sinceMs === 0 || tombstones.getPartial(id) !== undefined);
   return differences.concat(
-    await run.compute(index.findRefs(0, mayBePartial)),
+    await context.compute(index.findRefs(0, mayBePartial)),
     tombstoned.filter(
       ({ id }) => tombstones.get(id)?.cause === "replaced" && !isUnwanted({ index, compaction }, id),
     ),
@@ -185,20 +188,23 @@ function* drain<Item>(items: Item[]): Generator<Item> {
   while (items.length > 0) yield items.pop()!;
 }
 
-async function register(run: RebuildRun, additions: Iterable<Addition>): Promise<void> {
+async function register(context: RebuildContext, additions: Iterable<Addition>): Promise<void> {
   const pack = async ({ block, tenants }: Addition): Promise<Uint8Array> => {
-    const { meta } = await run.readAgain(block);
-    run.release(block);
+    const { meta } = await context.readAgain(block);
+    context.release(block);
     return packBlockMeta({
       ...meta,
       datasets: meta.datasets.filter(({ tenant }) => tenants?.includes(tenant) ?? true),
     });
   };
   for await (const packedBlocks of inCommands(mapUnordered(additions, CONCURRENT_META_READS, pack))) {
-    run.expectSameTerm();
-    const [rejection] = await run.deps.registry.register({ packedBlocks, isRestored: true }, run.signal);
+    context.expectSameTerm();
+    const [rejection] = await context.deps.registry.register(
+      { packedBlocks, isRestored: true },
+      context.signal,
+    );
     if (rejection)
       throw new UnavailableError(`cannot register a block: ${rejection.reason}: block=${rejection.block}`);
-    run.report.added += packedBlocks.length;
+    context.report.added += packedBlocks.length;
   }
 }

@@ -2,20 +2,20 @@ import type { TimeSpan } from "@hearth/block";
 import { type Stepwise, ulidTimeMs } from "@hearth/runtime";
 import type { BlockRef } from "../../block-index/block-ref.ts";
 import { arrivalsOf, type IndexGap, joinSpans, percentOf } from "../completeness.ts";
-import type { RebuildRun } from "./rebuild-run.ts";
+import type { RebuildContext } from "./rebuild-context.ts";
 
 /** Tells `Completeness` which profiles the index still lacks during a rebuild. */
 export class RebuildProgress {
-  readonly #run: RebuildRun;
+  readonly #run: RebuildContext;
   /** Segments, and merged blocks, add profiles only if their IDs have at least these times. */
   readonly #newAfterMs: { readonly segment: number; readonly merged: number };
   /** For each shard, the time in which the profiles of its unregistered objects arrived. */
   readonly #gaps = new Map<number, TimeSpan | undefined>();
   #objectCount = 0;
 
-  constructor(run: RebuildRun) {
-    this.#run = run;
-    const { trustedUntilMs, completeUntilMs } = run.deps.completeness;
+  constructor(context: RebuildContext) {
+    this.#run = context;
+    const { trustedUntilMs, completeUntilMs } = context.deps.completeness;
     this.#newAfterMs = { segment: Math.min(trustedUntilMs, completeUntilMs), merged: trustedUntilMs };
   }
 

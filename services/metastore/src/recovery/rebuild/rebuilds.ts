@@ -9,7 +9,7 @@ import { deadline, Semaphore, type TaskGroup, untilAborted } from "@hearth/runti
 import type { BucketOwnership } from "../../leader/ownership/bucket-ownership.ts";
 import type { DeletionRegistry } from "../../leader/proposals/deletion-registry.ts";
 import { rebuildIndex, type RebuildOptions } from "./rebuild-index.ts";
-import { RebuildRun, type RebuildDeps } from "./rebuild-run.ts";
+import { RebuildContext, type RebuildDeps } from "./rebuild-context.ts";
 
 export interface RebuildsDeps extends RebuildDeps {
   readonly ownership: Pick<BucketOwnership, "takeOver">;
@@ -63,9 +63,9 @@ export class Rebuilds {
       // An operator's rebuild may have done the work while we waited.
       if (this.#finishedCount > finishedCount && !this.isPending) return;
       const sinceMs = this.isPending ? 0 : Math.max(1, this.#deps.completeness.completeUntilMs - MARGIN_MS);
-      const run = new RebuildRun(this.#deps, create(RebuildIndexResponseSchema), signal);
-      await this.#run(run, { sinceMs, dropsMissing: false });
-      if (run.hasUnreadable) throw new UnavailableError("some blocks could not be read");
+      const context = new RebuildContext(this.#deps, create(RebuildIndexResponseSchema), signal);
+      await this.#run(context, { sinceMs, dropsMissing: false });
+      if (context.hasUnreadable) throw new UnavailableError("some blocks could not be read");
     }, signal);
   }
 
@@ -112,14 +112,14 @@ export class Rebuilds {
     await proposer.record([{ type: "request-rebuild" }], stop);
     await deletions.restore(stop);
     await deletions.updateRecords(stop);
-    await this.#run(new RebuildRun(this.#deps, report, stop), { sinceMs: 0, dropsMissing });
+    await this.#run(new RebuildContext(this.#deps, report, stop), { sinceMs: 0, dropsMissing });
   }
 
-  async #run(run: RebuildRun, options: RebuildOptions): Promise<void> {
+  async #run(context: RebuildContext, options: RebuildOptions): Promise<void> {
     const { completeness } = this.#deps;
     const from = completeness.now();
-    await rebuildIndex(run, options);
-    if (run.hasUnreadable) return;
+    await rebuildIndex(context, options);
+    if (context.hasUnreadable) return;
     this.#finishedCount++;
     completeness.noteRegistered(from);
   }

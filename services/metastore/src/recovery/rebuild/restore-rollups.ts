@@ -9,33 +9,33 @@ import type { BlockRef } from "../../block-index/block-ref.ts";
 import { tombstonesIn } from "../../block-index/tombstone-records.ts";
 import { CONCURRENT_META_READS } from "../../bucket/read-block.ts";
 import { rollupSources } from "../../compaction/rollups.ts";
-import type { RebuildRun } from "./rebuild-run.ts";
+import type { RebuildContext } from "./rebuild-context.ts";
 
 /** Each takes a command of its own, since applying it visits all datasets of its period. */
 const CONCURRENT_ROLLUPS = 16;
 
-export async function restoreRollups(run: RebuildRun): Promise<void> {
-  const candidates = await run.compute(unwantedRollups(run));
+export async function restoreRollups(context: RebuildContext): Promise<void> {
+  const candidates = await context.compute(unwantedRollups(context));
   // The longest come first, because they make the shorter ones needless.
   for (const { storedLevel } of ROLLUP_KINDS.toReversed()) {
     const ofKind = candidates.filter(({ kind }) => kind.storedLevel === storedLevel);
-    await Array.fromAsync(mapAhead(ofKind, CONCURRENT_ROLLUPS, (rollup) => restoreIfValid(run, rollup)));
+    await Array.fromAsync(mapAhead(ofKind, CONCURRENT_ROLLUPS, (rollup) => restoreIfValid(context, rollup)));
   }
 }
 
-function* unwantedRollups(run: RebuildRun): Stepwise<BlockRef[]> {
+function* unwantedRollups(context: RebuildContext): Stepwise<BlockRef[]> {
   const found: BlockRef[] = [];
-  for (const record of Array.from(run.deps.state().compaction.tombstones.presentRecords())) {
+  for (const record of Array.from(context.deps.state().compaction.tombstones.presentRecords())) {
     yield;
     if (record.kind.type === "rollup" && record.cause === "unwanted") found.push(...tombstonesIn([record]));
   }
   return found;
 }
 
-async function restoreIfValid(run: RebuildRun, block: BlockRef): Promise<void> {
-  const { compaction, index } = run.deps.state();
-  const outcome = await run.read(block);
-  run.release(block);
+async function restoreIfValid(context: RebuildContext, block: BlockRef): Promise<void> {
+  const { compaction, index } = context.deps.state();
+  const outcome = await context.read(block);
+  context.release(block);
   if (outcome.type !== "read") return;
   const { meta: rollup } = outcome;
   const period = rollupPeriodOf(rollup.kind, rollup.minTimeMs);
@@ -43,13 +43,15 @@ async function restoreIfValid(run: RebuildRun, block: BlockRef): Promise<void> {
     return;
   const sources = [...rollupSources(index, block.tenant, period)];
   if (sources.length === 0 || !sources.every((source) => compaction.canRollUp(source))) return;
-  const digests = await Array.fromAsync(mapAhead(sources, CONCURRENT_META_READS, (one) => run.digestOf(one)));
+  const digests = await Array.fromAsync(
+    mapAhead(sources, CONCURRENT_META_READS, (one) => context.digestOf(one)),
+  );
   const isKnown = digests.every((digest) => digest !== undefined);
   if (!isKnown || digestOfPeriod(digests, period) !== rollup.sourceDigest) return;
-  run.expectSameTerm();
+  context.expectSameTerm();
   const decision = { type: "restore-rollup", rollup, sourceCount: sources.length } as const;
-  if ((await run.deps.proposer.record([decision], run.signal)).skipped.length > 0) return;
-  if (!run.foundRollups.has(block.id)) return;
-  run.report.discarded--;
-  run.report.added++;
+  if ((await context.deps.proposer.record([decision], context.signal)).skipped.length > 0) return;
+  if (!context.foundRollups.has(block.id)) return;
+  context.report.discarded--;
+  context.report.added++;
 }

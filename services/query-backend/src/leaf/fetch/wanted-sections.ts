@@ -41,7 +41,7 @@ export function selectionBytes(source: DatasetSource, reading: Reading): number 
   const rawBytes = meta.sections
     .filter(({ kind }) => kinds.includes(kind) && kind !== "profiles")
     .reduce((sum, { rawSizeBytes }) => sum + rawSizeBytes, 0);
-  const rowCount = reading.needs.rows && kinds.includes("series") ? meta.profileCount : 0;
+  const rowCount = reading.needs.rows && kinds.includes("series") ? meta.rowCount : 0;
   return BYTES_PER.dataset + BYTES_PER.row * rowCount + BYTES_PER.rawByte * rawBytes;
 }
 

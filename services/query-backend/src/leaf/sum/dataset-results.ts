@@ -16,7 +16,7 @@ import { estimateSizeBytes, type SectionCache } from "../fetch/section-cache.ts"
 import type { Selection } from "../selection.ts";
 
 /** A dataset below both sizes takes hardly more memory in the cache than its result would. */
-const MIN_PROFILES = 8;
+const MIN_ROWS = 8;
 const MIN_SAMPLES = 256;
 /** A larger result is marked `isBulk`, so it doesn't push many small ones out of the cache. */
 const SMALL_RESULT_BYTES = 2 ** 20;
@@ -74,7 +74,7 @@ export class DatasetResults {
     { meta, blockPosition, symbolizationKey, sampling, isRollup }: DatasetSource,
     { series, rows, selected, weights }: Selection,
   ): CacheLookup | undefined {
-    if (meta.profileCount < MIN_PROFILES && meta.sampleCount < MIN_SAMPLES) return undefined;
+    if (meta.rowCount < MIN_ROWS && meta.sampleCount < MIN_SAMPLES) return undefined;
     const { blocks, proration } = this.#request;
     const { startMs, endMs } = proration ?? this.#request;
     const block = blocks[blockPosition]!;

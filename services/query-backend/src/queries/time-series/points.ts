@@ -137,9 +137,9 @@ export class Points {
    *
    * @param points - those of one group, from {@link byGroup}. Their values are overwritten.
    */
-  runsOf(points: readonly number[]): Runs {
+  runsOf(points: readonly number[]): RunLengthEncoded {
     const { functionCount } = this;
-    const runs: Record<keyof Runs, number[]> = {
+    const runs: Record<keyof RunLengthEncoded, number[]> = {
       buckets: [],
       widths: [],
       sums: [],
@@ -226,7 +226,7 @@ const FIELDS = TimeSeriesSchema.field;
 const TWO_32 = 2 ** 32;
 
 /** Runs of buckets that have equal values, in the order of time. */
-interface Runs {
+interface RunLengthEncoded {
   /** The first bucket of each run. */
   readonly buckets: readonly number[];
   /** The number of buckets in each run. By default, it is 1. */
@@ -238,7 +238,7 @@ interface Runs {
 }
 
 /** A `TimeSeries` of `query.proto`, whose points have numbers instead of BigInts. */
-export interface StreamedSeries extends Runs {
+export interface StreamedSeries extends RunLengthEncoded {
   readonly labels: Labels;
   /** These are built one at a time too, because each has a copy of its labels. */
   readonly exemplars: Iterable<Exemplar>;

@@ -19,7 +19,7 @@ import { checkGroupCount, InstanceGroups, PlaceQuota } from "./usage-groups.ts";
 import { type ObservedDataset, rowReader, rowValue } from "../time-series/observations.ts";
 import type { Accumulator } from "../../leaf/sum/accumulator.ts";
 import type { SharedTables } from "../../leaf/stacks/shared-tables.ts";
-import { runsAccumulator } from "./runs-query.ts";
+import { recordedPeriodsAccumulator } from "./recorded-periods-query.ts";
 import { MinuteUsage } from "./minute-usage.ts";
 import { encodeUsage, type Report } from "./encode-usage.ts";
 
@@ -28,7 +28,7 @@ export function usageAccumulator(
   tables: SharedTables,
   proration?: Proration,
 ): Accumulator {
-  if (query.asRecordings) return runsAccumulator(query);
+  if (query.asRecordings) return recordedPeriodsAccumulator(query);
   const sum = new UsageSum(query, proration);
   return {
     ...rowReader(sum, query.selector, tables),

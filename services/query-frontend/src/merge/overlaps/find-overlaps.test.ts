@@ -16,7 +16,7 @@ function usageOf({ labels, minutes: [from, to] = [0, 60], cores = 1, share = 1 }
     labels: { service_name: "web", ...labels },
     total: cores * (to - from) * share,
     intervalMs: 10_000,
-    runs: [{ startMs: from * MINUTE_MS, endMs: to * MINUTE_MS, share }],
+    periods: [{ startMs: from * MINUTE_MS, endMs: to * MINUTE_MS, share }],
   };
 }
 
@@ -26,11 +26,11 @@ const overlapsOf = (ebpf: Sketch[], preferred: Sketch[]): Overlap[] =>
 /** Applies the overlaps as a backend does, and returns the hidden minutes of each eBPF sketch. */
 function hiddenMinutes(ebpf: Sketch[], preferred: Sketch[]): number[] {
   const overlaps = overlapsOf(ebpf, preferred);
-  return ebpf.map(usageOf).map(({ labels, runs: [run] }) =>
+  return ebpf.map(usageOf).map(({ labels, periods: [period] }) =>
     overlaps
       .filter((each) => Object.entries(each.labels).every(([name, value]) => (labels[name] ?? "") === value))
       .filter(({ except }) => except.every(({ name, value }) => (labels[name] ?? "") !== value))
-      .map(({ startMs, endMs }) => Math.min(endMs, run!.endMs) - Math.max(startMs, run!.startMs))
+      .map(({ startMs, endMs }) => Math.min(endMs, period!.endMs) - Math.max(startMs, period!.startMs))
       .reduce((sum, ms) => sum + Math.max(0, ms) / MINUTE_MS, 0),
   );
 }

@@ -69,16 +69,17 @@ export function findOverlaps(recordings: Record<"ebpf" | "preferred", readonly R
 
 /** Adds the times at which `sources` duplicate an eBPF recorder, and their share of its time. */
 function coverOf(recorder: Recorder, sources: readonly Recorder[]) {
-  const { runs } = recorder;
-  const [firstMs, lastMs] = [runs[0]!.startMs, runs.at(-1)!.endMs];
+  const { periods } = recorder;
+  const [firstMs, lastMs] = [periods[0]!.startMs, periods.at(-1)!.endMs];
   const parts = sources.flatMap((source) => {
     const marginMs = Math.max(MARGIN_MS, source.intervalMs);
     // A period with `share < 1` stems from profiles that were summed per time bucket. Queries hide
     // a bucket's eBPF profiles wholly or not at all, so we hide them if at least half is
     // duplicated.
     const fillsHalf = (period: RecordedPeriod): boolean =>
-      period.share === 1 || 2 * recordedMs([period], runs) >= recordedMs([{ ...period, share: 1 }], runs);
-    return source.runs
+      period.share === 1 ||
+      2 * recordedMs([period], periods) >= recordedMs([{ ...period, share: 1 }], periods);
+    return source.periods
       .filter((period) => period.startMs < lastMs && period.endMs > firstMs && fillsHalf(period))
       .map(({ startMs, endMs }) => ({
         startMs: startMs - firstMs < marginMs ? firstMs : startMs,
@@ -87,7 +88,7 @@ function coverOf(recorder: Recorder, sources: readonly Recorder[]) {
       }));
   });
   const times = joinPeriods(parts);
-  const share = recordedMs(runs, times) / recordedMs(runs);
+  const share = recordedMs(periods, times) / recordedMs(periods);
   return { ...recorder, times, share, preferredService: sources[0]?.serviceName ?? "" };
 }
 
@@ -96,7 +97,7 @@ function conditionsFor(all: readonly ReturnType<typeof coverOf>[]): Condition[] 
   const names = [...new Set(all.flatMap(({ labels }) => Object.keys(labels)))];
   const name = WHERE_LABELS.find((each) => names.includes(each)) ?? "";
   const follows = (pod: (typeof all)[number], times: readonly RecordedPeriod[]): boolean =>
-    recordedMs(pod.runs, times) === recordedMs(pod.runs, pod.times);
+    recordedMs(pod.periods, times) === recordedMs(pod.periods, pod.times);
   // A block's per-minute sums have no labels for hosts or executables, so a condition uses such
   // labels only if they change what it selects.
   const allTimes = joinPeriods(all.flatMap((pod) => pod.times));

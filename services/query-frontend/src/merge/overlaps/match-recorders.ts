@@ -17,7 +17,7 @@ import {
 import { SENDER_LABELS } from "@hearth/labels/sender-labels";
 import { EXECUTABLES, senderOfLabels } from "@hearth/labels/senders";
 
-/** A group of series from one profiler, with its CPU time and its recorded periods (`runs`). */
+/** A group of series from one profiler, with its CPU time and its recorded periods. */
 export interface Recorder extends Recording {
   readonly serviceName: string;
   readonly namespace: string;
@@ -66,7 +66,10 @@ export function matchRecorders(
   const match = (parts: readonly Recorder[], candidates: readonly Recorder[]): void => {
     if (candidates.length === 0) return;
     const all = joinRecordings(parts);
-    const source = { ...all, runs: limitGaps([all.runs], Math.floor(MAX_POD_GAPS / candidates.length))[0]! };
+    const source = {
+      ...all,
+      periods: limitGaps([all.periods], Math.floor(MAX_POD_GAPS / candidates.length))[0]!,
+    };
     for (const each of duplicatedBy(source, fitting(source, candidates), matches))
       matches.set(each, [...(matches.get(each) ?? []), source]);
   };
@@ -115,7 +118,7 @@ function fitting(source: Recorder, candidates: readonly Recorder[]): Recorder[] 
     (each) =>
       mayEqual(each.namespace, source.namespace) &&
       (source.container === "" ? !isHelperContainer(each) : mayEqual(each.container, source.container)) &&
-      recordedMs(each.runs, source.runs) > 0,
+      recordedMs(each.periods, source.periods) > 0,
   );
   const named = possible.filter(({ serviceName }) => serviceName === source.serviceName);
   return named.length > 0 ? named : possible;
@@ -129,12 +132,12 @@ function duplicatedBy(
 ): Recorder[] {
   if (candidates.length === 0) return [];
   // The profiler sends nothing for an idle process, but has been watching it all the same.
-  const watched = joinRecordings(candidates).runs.map(({ startMs, endMs }) => ({
+  const watched = joinRecordings(candidates).periods.map(({ startMs, endMs }) => ({
     startMs: startMs - IDLE_MS,
     endMs: endMs + IDLE_MS,
     share: 1,
   }));
-  const wanted = totalDuring([source], { runs: joinPeriods(watched) });
+  const wanted = totalDuring([source], { periods: joinPeriods(watched) });
   const factorOf = (total: number): number => Math.max(total / wanted, wanted / total);
   const programs = Array.from(Map.groupBy(candidates, programOf).values(), (own) => {
     const total = totalDuring(own, source);
@@ -181,9 +184,9 @@ function penaltyOf({ labels }: Recorder, source: Recorder): number {
 }
 
 /** Estimates the CPU time that `recordings` had while `other` ran, as if their load was steady. */
-function totalDuring(recordings: readonly Recording[], other: Pick<Recording, "runs">): number {
+function totalDuring(recordings: readonly Recording[], other: Pick<Recording, "periods">): number {
   return recordings.reduce(
-    (sum, { total, runs }) => sum + (total * recordedMs(runs, other.runs)) / recordedMs(runs),
+    (sum, { total, periods }) => sum + (total * recordedMs(periods, other.periods)) / recordedMs(periods),
     0,
   );
 }
@@ -193,7 +196,7 @@ function joinRecordings<Part extends Recording>(parts: readonly Part[]): Part {
     ...parts[0]!,
     total: parts.reduce((sum, { total }) => sum + total, 0),
     intervalMs: parts.reduce((longest, { intervalMs }) => Math.max(longest, intervalMs), 0),
-    runs: joinPeriods(parts.flatMap(({ runs }) => runs)),
+    periods: joinPeriods(parts.flatMap(({ periods }) => periods)),
   };
 }
 

@@ -78,7 +78,7 @@ function queryScope(componentType: string, leaves: readonly (readonly PlannedBlo
     componentCount: BigInt(leaves.filter((leaf) => leaf.length > 0).length),
     blockCount: BigInt(blocks.length),
     seriesCount: BigInt(datasets.reduce((sum, { seriesCount }) => sum + seriesCount, 0)),
-    profileCount: BigInt(datasets.reduce((sum, { profileCount }) => sum + profileCount, 0)),
+    profileCount: BigInt(datasets.reduce((sum, { rowCount }) => sum + rowCount, 0)),
     sampleCount: datasets.reduce((sum, { sampleCount }) => sum + sampleCount, 0n),
     indexBytes: bytesOf([SectionKind.SERIES, SectionKind.ROWS]),
     profileBytes: bytesOf(PROFILE_SECTIONS),

@@ -52,7 +52,7 @@ const KEPT_BYTES = { metadata: 32 << 20, digests: 16 << 20, entry: 300 };
  * The state that the steps of one index rebuild share. It reads blocks from the bucket, records
  * decisions in the Raft log, and collects the report.
  */
-export class RebuildRun {
+export class RebuildContext {
   readonly deps: RebuildDeps;
   readonly report: RebuildIndexResponse;
   readonly signal: AbortSignal;
@@ -83,10 +83,10 @@ export class RebuildRun {
     return "unreadable" in this.report.problemCounts;
   }
 
-  /** Returns a run for a plan that the full pass repeats, so that nothing is reported twice. */
-  trial(): RebuildRun {
+  /** Returns a context for a plan that the full pass repeats, so that nothing is reported twice. */
+  trial(): RebuildContext {
     const logger = { info() {}, warn() {}, error() {} };
-    return new RebuildRun({ ...this.deps, logger }, create(RebuildIndexResponseSchema), this.signal);
+    return new RebuildContext({ ...this.deps, logger }, create(RebuildIndexResponseSchema), this.signal);
   }
 
   /** Runs a long computation without blocking the thread. */

@@ -21,7 +21,7 @@ const rowsOf = (durationMs: number): RowSketch[] =>
   );
 
 // Without a duration, the first profile and the lone last one cover no time.
-describe.each([60_000, 0])("the runs of profiles that state a duration of %d ms", (durationMs) => {
+describe.each([60_000, 0])("the periods of profiles that state a duration of %d ms", (durationMs) => {
   it.each([
     { level: 4, want: ["0-7 1", "39-40 1"] },
     { level: 5, want: ["0-5 1", "5-10 0.4", "35-40 0.2"] },
@@ -35,12 +35,12 @@ describe.each([60_000, 0])("the runs of profiles that state a duration of %d ms"
         queryOf("usage", { ...GRID, groupBy: ["service_name"], talliedType: "", asRecordings: true }),
       ],
     });
-    const runs = want.map((text) => {
+    const periods = want.map((text) => {
       const [from, to, share] = text.split(/[- ]/u).map(Number);
       return { startMs: START_MS + from! * MINUTE_MS, endMs: START_MS + to! * MINUTE_MS, share };
     });
     expect(reports.map(contentOf)).toMatchObject([
-      { recordings: [{ labels: { service_name: "shop" }, total: 16, runs }] },
+      { recordings: [{ labels: { service_name: "shop" }, total: 16, periods }] },
     ]);
   });
 });

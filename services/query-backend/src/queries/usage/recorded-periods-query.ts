@@ -10,8 +10,8 @@ import { encodeUsage } from "./encode-usage.ts";
 interface Group {
   total: number;
   /** The recorded periods of profiles that state a duration, and of summed rows in rollups. */
-  readonly runs: { startMs: number; endMs: number; share: number }[];
-  /** The longest duration of a profile in `runs`. */
+  readonly periods: { startMs: number; endMs: number; share: number }[];
+  /** The longest duration of a profile in `periods`. */
   intervalMs: number;
   /** The times of the single profiles that state no duration. */
   readonly bareTimestampsMs: Set<number>;
@@ -27,7 +27,7 @@ const MAX_GAPS = 10_000;
 const GAPLESS_SHARE = 0.9;
 
 /** Finds the times at which each group of series was recorded. It reads no samples. */
-export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
+export function recordedPeriodsAccumulator({ groupBy }: UsageQuery): Accumulator {
   const labelSets = new LabelSetTable();
   const groups = new Map<number, Group>();
   const sums = new ProfileCounter();
@@ -43,7 +43,7 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
         if (!groups.has(number))
           groups.set(number, {
             total: 0,
-            runs: [],
+            periods: [],
             intervalMs: 0,
             bareTimestampsMs: new Set(),
             buckets: new Map(),
@@ -69,12 +69,12 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
       return 0;
     },
     report(limit) {
-      const runs = limitGaps(Array.from(groups.values(), periodsOf), MAX_GAPS);
+      const periods = limitGaps(Array.from(groups.values(), periodsOf), MAX_GAPS);
       const recordings = Array.from(groups, ([number, { total, intervalMs }], i) => ({
         labels: Object.fromEntries(labelSets.labelsOf(number).map(({ name, value }) => [name, value])),
         total,
         intervalMs,
-        runs: runs[i]!,
+        periods: periods[i]!,
       }));
       return { case: "usage", value: encodeUsage({ recordings }, limit) };
     },
@@ -82,11 +82,11 @@ export function runsAccumulator({ groupBy }: UsageQuery): Accumulator {
 }
 
 /** The rows of a series are in order of time, so most only extend the last period. */
-function addPeriod({ runs }: Group, startMs: number, endMs: number): void {
-  const last = runs.at(-1);
+function addPeriod({ periods }: Group, startMs: number, endMs: number): void {
+  const last = periods.at(-1);
   if (last && startMs >= last.startMs && startMs <= last.endMs + PAUSE_MS)
     last.endMs = Math.max(last.endMs, endMs);
-  else runs.push({ startMs, endMs, share: 1 });
+  else periods.push({ startMs, endMs, share: 1 });
 }
 
 /**
@@ -106,7 +106,7 @@ function addSum(group: Group, rows: RowColumns, row: number): void {
 function periodsOf(group: Group): RecordedPeriod[] {
   const timesMs = new Float64Array(group.bareTimestampsMs).sort();
   let lengthMs = ASSUMED_DURATION_MS.min;
-  const runs = Array.from(timesMs, (startMs, i) => {
+  const periods = Array.from(timesMs, (startMs, i) => {
     const untilNextMs = (timesMs[i + 1] ?? Infinity) - startMs;
     if (untilNextMs <= ASSUMED_DURATION_MS.max + PAUSE_MS) lengthMs = untilNextMs;
     return { startMs, endMs: startMs + lengthMs, share: 1 };
@@ -115,8 +115,8 @@ function periodsOf(group: Group): RecordedPeriod[] {
     for (const [startMs, filledMs] of filled) {
       // Shares are rounded, so that the buckets of a steady program join into one period.
       const share = Math.ceil((10 * filledMs) / resolutionMs) / 10;
-      runs.push({ startMs, endMs: startMs + resolutionMs, share: share > 0.7 ? 1 : share });
+      periods.push({ startMs, endMs: startMs + resolutionMs, share: share > 0.7 ? 1 : share });
     }
   }
-  return joinPeriods(runs.concat(group.runs));
+  return joinPeriods(periods.concat(group.periods));
 }

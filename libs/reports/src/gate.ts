@@ -22,7 +22,7 @@ import {
   findWorkloads,
   isTimed,
   meanCosts,
-  type CheckedSide,
+  type GateSide,
   type Workload,
 } from "./runs/workloads.ts";
 import { coverageProblem, describeUnprofiledIncrease, MAX_UNEXPLAINED_RISE } from "./sources/coverage.ts";
@@ -45,7 +45,7 @@ export interface CheckOptions {
 }
 
 export type CheckVerdict = "passed" | "regression" | "inconclusive";
-export type CheckReport = Report<{ readonly verdict: CheckVerdict }>;
+export type GateReport = Report<{ readonly verdict: CheckVerdict }>;
 
 /** The standard deviation of the time that identical runs take on a shared machine. */
 export const TIME_NOISE = 0.12;
@@ -80,7 +80,7 @@ interface EvaluatedWorkload extends FixedWorkVerdict {
  *
  * @throws {InvalidArgumentError} if the sides cannot be compared.
  */
-export async function reportCheck(sides: Sides<CheckedSide>, options: CheckOptions): Promise<CheckReport> {
+export async function reportGate(sides: Sides<GateSide>, options: CheckOptions): Promise<GateReport> {
   const [a, b] = [sides.a.source, sides.b.source];
   const isWorkStated = sides.a.operations !== undefined || sides.a.benchmarkOutputs !== undefined;
   if (isWorkStated || !(a instanceof ServerSource || b instanceof ServerSource))
@@ -92,13 +92,13 @@ export async function reportCheck(sides: Sides<CheckedSide>, options: CheckOptio
 }
 
 /** Returns the report for a check that had nothing to compare. */
-export function inconclusive(reason: string): CheckReport {
+export function inconclusive(reason: string): GateReport {
   const gap = capitalize(reason).replace(/(?<![.?])$/u, ".");
   const data = { verdict: "inconclusive" as const, gaps: [gap] };
   return { blocks: [verdictBlock("inconclusive", gap)], data };
 }
 
-async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions): Promise<CheckReport> {
+async function checkFixedWork(sides: Sides<GateSide>, options: CheckOptions): Promise<GateReport> {
   const [a, b] = [sides.a.source, sides.b.source];
   const typeId = commonType({ a, b });
   const found = await findWorkloads(sides);
@@ -147,7 +147,7 @@ async function checkFixedWork(sides: Sides<CheckedSide>, options: CheckOptions):
   };
 }
 
-function coverageGaps(sides: Sides<CheckedSide>, { maxIncrease }: CheckOptions): string[] {
+function coverageGaps(sides: Sides<GateSide>, { maxIncrease }: CheckOptions): string[] {
   const [a, b] = [sides.a, sides.b].map(({ source, operations = 1 }) => {
     const files = source instanceof FileSource && isTimed(source) ? source.files : [];
     const coverages = files.flatMap(({ coverage }) => coverage ?? []);
@@ -187,7 +187,7 @@ function changedCalls({ comparison, basis }: EvaluatedWorkload, minShare: number
     .sort((x, y) => y.change - x.change);
 }
 
-function explain(worst: EvaluatedWorkload, { source, isPaired }: CheckedSide, maxIncrease: number): Text {
+function explain(worst: EvaluatedWorkload, { source, isPaired }: GateSide, maxIncrease: number): Text {
   const { verdict, change, workload, comparison, smallestVisibleChange } = worst;
   const subject = workload.name === "" ? "The same work" : value(workload.name);
   const resource = typeNoun(source.type);
@@ -254,7 +254,7 @@ function jsonOf({ workload: { name, costs }, ...evaluated }: EvaluatedWorkload):
 async function checkTraffic(
   sources: Sides<ServerSource>,
   { maxIncrease }: CheckOptions,
-): Promise<CheckReport> {
+): Promise<GateReport> {
   const { comparison, blocks, link, data } = await reportServerComparison(sources, MAX_CALLS, true);
   const { a, b, finding, unchangedShare, sameWorkChange } = comparison;
   const isSlower = finding && isRegression(finding) && finding.change > maxIncrease;

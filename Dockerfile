@@ -11,7 +11,7 @@ COPY cli/package.json cli/
 COPY ui/package.json ui/
 COPY libs libs
 COPY services services
-RUN find libs services -mindepth 2 -maxdepth 2 ! -name package.json -exec rm -r {} +
+RUN find libs services -type f ! -name package.json -delete && find libs services -type d -empty -delete
 
 FROM node:24-bookworm-slim AS build
 WORKDIR /image/opt/hearth

@@ -7,6 +7,7 @@ export default {
     "<rootDir>/cli/src/**/*.test.ts",
     "<rootDir>/libs/*/{src,test}/**/*.test.ts",
     "<rootDir>/services/*/{src,test}/**/*.test.ts",
+    "<rootDir>/services/addons/*/{src,test}/**/*.test.ts",
     "<rootDir>/ui/{src,test}/**/*.test.ts",
     "<rootDir>/test/**/*.test.ts",
   ],

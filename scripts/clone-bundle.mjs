@@ -42,7 +42,7 @@ function stateOfSources(root) {
     if (stats?.isDirectory()) for (const name of readdirSync(join(root, path))) add(`${path}/${name}`);
     else if (stats && !path.endsWith(".test.ts")) hash.update(`${path} ${stats.size} ${stats.mtimeMs}\n`);
   };
-  const groups = ["libs", "services"];
+  const groups = ["libs", "services", "services/addons"];
   const packages = groups.flatMap((group) =>
     readdirSync(join(root, group)).map((name) => `${group}/${name}`),
   );

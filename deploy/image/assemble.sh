@@ -57,4 +57,5 @@ install_commands
 prune_packages
 install_system
 check_imports
-rm -rf .git deploy scripts package-lock.json tsconfig.json cli/src libs/*/src services/*/src ui/src node_modules/.cache
+rm -rf .git deploy scripts package-lock.json tsconfig.json cli/src libs/*/src services/*/src services/addons/*/src
+rm -rf ui/src node_modules/.cache

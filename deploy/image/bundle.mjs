@@ -155,7 +155,7 @@ function commitDate() {
 }
 
 function findWorkers() {
-  const modules = globSync(["cli/src/**/*.ts", "{libs,services}/*/src/**/*.ts"], {
+  const modules = globSync(["cli/src/**/*.ts", "{libs,services,services/addons}/*/src/**/*.ts"], {
     cwd: ROOT,
     exclude: ["**/*.test.ts"],
   });
@@ -167,7 +167,7 @@ function findWorkers() {
 
 /** Returns the name of a worker's bundle, which includes its folders in order to be unique. */
 function bundleName(path) {
-  return `thread-${path.replaceAll(/^(?:libs|services)\/|src\/|\.ts$/gu, "").replaceAll("/", "-")}`;
+  return `thread-${path.replaceAll(/^(?:libs|services\/addons|services)\/|src\/|\.ts$/gu, "").replaceAll("/", "-")}`;
 }
 
 /** Loads a source file, and rewrites its relative URLs so that they work from inside the bundle. */

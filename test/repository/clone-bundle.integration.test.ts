@@ -20,7 +20,7 @@ beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "hearth-clone-"));
   write("deploy/image/bundle.mjs", BUNDLER);
   write(SOURCE, "first");
-  write("services/.DS_Store", "");
+  write("services/addons/.DS_Store", "");
 });
 afterEach(() => rmSync(root, { recursive: true }));
 

@@ -26,7 +26,11 @@ function matchesIn(files: readonly { path: string; text: string }[], pattern: Re
 
 describe("the program's messages", () => {
   it("leave the wording of commands to commandLine, which knows where the program runs", () => {
-    const sources = filesOf("{libs,services}/*/src/**/*.ts", "cli/src/**/*.ts", "ui/src/**/*.{ts,tsx}")
+    const sources = filesOf(
+      "{libs,services,services/addons}/*/src/**/*.ts",
+      "cli/src/**/*.ts",
+      "ui/src/**/*.{ts,tsx}",
+    )
       .filter(({ path }) => path !== "libs/config/src/command-line.ts" && !FOR_OTHER_MACHINES.has(path))
       .map(({ path, text }) => ({ path, text: text.replaceAll(/^\s*(?:\/\/|\/?\*).*$/gmu, "") }));
     const spelledOut = new RegExp(
@@ -46,6 +50,7 @@ describe("the manuals", () => {
     "deploy/**/*.{md,txt,tpl}",
     "deploy/helm/hearth/*.yaml",
     "services/*/README.md",
+    "services/addons/*/README.md",
     "cli/README.md",
   );
   const flagsOf = (schemas: Parameters<typeof buildCatalog>[0]) => [

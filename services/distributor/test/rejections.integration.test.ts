@@ -428,7 +428,7 @@ describe("a rejection", () => {
 
   it("names only settings that exist, wherever it is raised", () => {
     const root = new URL("../../../", import.meta.url);
-    const sources = globSync("{libs,services}/*/src/**/*.ts", { cwd: root })
+    const sources = globSync("{libs,services,services/addons}/*/src/**/*.ts", { cwd: root })
       .filter((path) => !path.endsWith(".test.ts"))
       .map((path) => readFileSync(new URL(path, root), "utf8"));
     const existing = [limitsSettings, distributorSettings, sharedSchemas.server, sharedSchemas.process]

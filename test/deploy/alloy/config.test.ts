@@ -4,7 +4,10 @@ import { expect, it } from "@jest/globals";
 
 import { createRelabeler, labelSet, labelValue, type RelabelRule } from "@hearth/labels";
 
-import { annotatedCandidates, type Pod } from "../../../services/scraper/src/discovery/pod-candidates.ts";
+import {
+  annotatedCandidates,
+  type Pod,
+} from "../../../services/addons/scraper/src/discovery/pod-candidates.ts";
 
 const CONFIG = readFileSync(new URL("../../../deploy/alloy/config.alloy", import.meta.url), "utf8");
 const DIGEST = `sha256:${"0123456789abcdef".repeat(4)}`;

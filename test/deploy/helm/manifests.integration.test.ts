@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
-import { parseJobs } from "../../../services/scraper/src/jobs/job-config.ts";
+import { parseJobs } from "../../../services/addons/scraper/src/jobs/job-config.ts";
 import { runProgram } from "../../support/commands.ts";
 import { DEPLOY, valueSets } from "./render.ts";
 import { parseManifests, settingsOf, settingsOfWorkloads } from "./settings-of.ts";

@@ -66,7 +66,9 @@ describe("a process that depends on the bucket through other processes", () => {
 it("no message sends its reader to Hearth's log, except for errors that are always logged", () => {
   const root = join(import.meta.dirname, "..", "..", "..");
   const pointer = /^(?!\s*(?:\/?\*|\/\/)).*\b(?:check|see|look)\b[^"`\n]*(?<!kernel) logs?\b.*$/gimu;
-  const lines = globSync(["{libs,services}/*/src/**/*.ts", "ui/src/**/*.{ts,tsx}"], { cwd: root })
+  const lines = globSync(["{libs,services,services/addons}/*/src/**/*.ts", "ui/src/**/*.{ts,tsx}"], {
+    cwd: root,
+  })
     .filter((path) => !/\.test\.|^libs\/proto\//u.test(path))
     .flatMap((path) => readFileSync(join(root, path), "utf8").match(pointer) ?? []);
   expect(lines.map((line) => line.trim())).toEqual([

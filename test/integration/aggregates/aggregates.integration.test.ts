@@ -8,7 +8,7 @@ import fc from "fast-check";
 
 import { fetchComparison } from "../../../services/query-frontend/src/queries/aggregates/comparison-query.ts";
 import { fetchAggregates } from "../../../services/query-frontend/src/queries/aggregates/aggregates-query.ts";
-import { decodeComparison } from "../../../services/findings/src/tasks/decode-comparison.ts";
+import { decodeComparison } from "../../../services/addons/findings/src/tasks/decode-comparison.ts";
 import { callOf, START_MS, type TestFrontend } from "../../../services/query-frontend/test/fakes.ts";
 import { anySamples, CPU, frontendOver, STORAGES, sums, UNCOMPACTED } from "./stored-profiles.ts";
 

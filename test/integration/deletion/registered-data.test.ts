@@ -116,7 +116,7 @@ describe("deletion knows", () => {
 
   it("every cache, and every map in a class that deals with tenants", () => {
     // The metastore's state is the subject of deletions, and has its own tests.
-    const files = globSync(["services/*/src/**/*.ts", "libs/tenant-store/src/**/*.ts"], {
+    const files = globSync(["{services,services/addons}/*/src/**/*.ts", "libs/tenant-store/src/**/*.ts"], {
       cwd: ROOT,
     })
       .filter((path) => !path.endsWith(".test.ts") && !path.startsWith("services/metastore/"))

@@ -61,7 +61,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     return () => frontend.call("hearth.v1.AnalysisService/ListFindings", {});
   },
   applications: { testedIn: "services/query-frontend/src/application-cache.test.ts" },
-  changes: { testedIn: "services/findings/src/monitor/metric.test.ts" },
+  changes: { testedIn: "services/addons/findings/src/monitor/metric.test.ts" },
   async acceptances({ frontend }, mark) {
     await frontend.call("hearth.v1.AnalysisService/AcceptRelease", {
       serviceName: "shop",
@@ -70,7 +70,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     });
     return () => frontend.call("hearth.v1.AnalysisService/ListAcceptances", {});
   },
-  checkClaims: { testedIn: "services/findings/src/monitor/checks.test.ts" },
+  checkClaims: { testedIn: "services/addons/findings/src/monitor/checks.test.ts" },
   corruptBlocks: { testedIn: "services/query-frontend/src/corruption/forget-tenant.test.ts" },
   async settings({ frontend }, mark) {
     await frontend.call("settings.v1.SettingsService/Set", { setting: { name: mark, value: "1" } });
@@ -81,7 +81,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
     await frontend.call("settings.v1.RecordingRulesService/UpsertRecordingRule", rule);
     return () => frontend.call("settings.v1.RecordingRulesService/ListRecordingRules", {});
   },
-  ruleSamples: { testedIn: "services/ruler/src/ruler.test.ts" },
+  ruleSamples: { testedIn: "services/addons/ruler/src/ruler.test.ts" },
   async adHocFiles({ frontend }, mark) {
     const service = "adhocprofiles.v1.AdHocProfileService";
     const file = { name: `${mark}.txt`, profile: btoa(`main;${mark} 1\n`) };

@@ -11,8 +11,11 @@ import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { ManualClock, settled } from "@hearth/testing";
 import { describe, expect, it, jest } from "@jest/globals";
 
-import { CheckRunner } from "../../../services/findings/src/checks/check-runner.ts";
-import { measurePair, type MeasureTask } from "../../../services/findings/src/tasks/findings-responses.ts";
+import { CheckRunner } from "../../../services/addons/findings/src/checks/check-runner.ts";
+import {
+  measurePair,
+  type MeasureTask,
+} from "../../../services/addons/findings/src/tasks/findings-responses.ts";
 import { clientOf, NOW_MS, type Report, testFrontend } from "../../../services/query-frontend/test/fakes.ts";
 import { runTasksHere, withFindings } from "./with-findings.ts";
 

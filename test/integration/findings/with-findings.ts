@@ -8,7 +8,7 @@ import { TenantDeletions } from "@hearth/tenant-store";
 import { ManualClock } from "@hearth/testing";
 
 import { Transferring } from "../../../libs/worker-pool/src/worker-task.ts";
-import * as tasks from "../../../services/findings/src/tasks/findings-worker.ts";
+import * as tasks from "../../../services/addons/findings/src/tasks/findings-worker.ts";
 import type { TestFrontend } from "../../../services/query-frontend/test/fakes.ts";
 
 type Tasks = Record<string, (input: never, call: { signal: AbortSignal }) => unknown>;

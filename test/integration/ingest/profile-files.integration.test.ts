@@ -18,7 +18,7 @@ import { profileNames } from "../../../services/distributor/src/prepare/prepare-
 import { testBench } from "../../../services/distributor/test/support/fakes.ts";
 import { upload } from "../../../services/distributor/test/support/upload.ts";
 import { CallTable } from "../../../services/query-backend/src/leaf/call-table.ts";
-import { readFile as readAdHoc, treeOf } from "../../../services/tenant-api/src/ad-hoc/read-file.ts";
+import { readFile as readAdHoc, treeOf } from "../../../services/addons/tenant-api/src/ad-hoc/read-file.ts";
 
 /** The values by stack, for one sample type. A stack looks like `root;caller;leaf`. */
 type Stacks = Record<string, number>;

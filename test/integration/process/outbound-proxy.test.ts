@@ -16,10 +16,10 @@ import { ManualClock } from "@hearth/testing";
 import { describe, expect, it, jest } from "@jest/globals";
 
 import { openStore, signal } from "../../../libs/object-store/test/open-store.ts";
-import { OidcProvider } from "../../../services/console/src/sign-in/oidc-provider.ts";
-import { DebuginfodServer } from "../../../services/debug-files/src/receive/debuginfod.ts";
+import { OidcProvider } from "../../../services/addons/console/src/sign-in/oidc-provider.ts";
+import { DebuginfodServer } from "../../../services/addons/debug-files/src/receive/debuginfod.ts";
 import { bodyCopy, Mirror, type MirrorDeps } from "../../../services/distributor/src/receive/mirror.ts";
-import { httpGet } from "../../../services/scraper/src/http/http-get.ts";
+import { httpGet } from "../../../services/addons/scraper/src/http/http-get.ts";
 
 const CERTIFICATES = join(import.meta.dirname, "..", "..", "..", "libs", "rpc", "test", "certificates");
 const [cert, key] = ["far.crt", "self.key"].map((name) => readFileSync(join(CERTIFICATES, name), "utf8"));

@@ -8,7 +8,7 @@ import { findOrigins } from "../../../libs/analysis/src/names/own-code.ts";
 import { normalizeClassName } from "../../../libs/formats/src/parsers/jfr/method-names.ts";
 import { profileToDot } from "../../../libs/formats/src/output/dot/dot-text.ts";
 import { shortFunctionName } from "../../../libs/formats/src/output/dot/label-text.ts";
-import { candidateLocations } from "../../../services/tenant-api/src/vcs/source-location.ts";
+import { candidateLocations } from "../../../services/addons/tenant-api/src/vcs/source-location.ts";
 
 /** The pieces of syntax that the parsers look for. */
 const TOKENS = [

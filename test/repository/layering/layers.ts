@@ -114,7 +114,7 @@ export const TENANT_HEADER_EXCEPTIONS: readonly { readonly path: RegExp; readonl
     path: /^services\/distributor\/src\/receive\/mirror\.ts$/u,
     reason: "is a client of another server",
   },
-  { path: /^services\/ruler\/src\/remote-write\.ts$/u, reason: "is a client of another server" },
+  { path: /^services\/addons\/ruler\/src\/remote-write\.ts$/u, reason: "is a client of another server" },
   { path: /^cli\//u, reason: "is a client" },
   {
     path: /^(?:libs\/config\/src\/schemas\/process|services\/standalone\/src\/startup-message)\.ts$/u,
@@ -126,6 +126,9 @@ export const TENANT_HEADER_EXCEPTIONS: readonly { readonly path: RegExp; readonl
 export const HTTP_CLIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reason: string }[] = [
   { path: /^libs\/rpc\/src\/outbound\/connections\.ts$/u, reason: "creates them for all other code" },
   { path: /^libs\/rpc\/src\/undici-transport\.ts$/u, reason: "calls Hearth's own processes" },
-  { path: /^services\/scraper\/src\/http\/http-get\.ts$/u, reason: "calls programs in Hearth's own network" },
+  {
+    path: /^services\/addons\/scraper\/src\/http\/http-get\.ts$/u,
+    reason: "calls programs in Hearth's own network",
+  },
   { path: /^(?:cli|ui)\//u, reason: "is not part of the server" },
 ];

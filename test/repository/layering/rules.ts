@@ -109,7 +109,7 @@ function databaseIgnoresFindings(packages: readonly Package[]): string[] {
     for (const pack of packages) if (neededBy(pack).includes(used)) users.add(pack.name);
   return eachImport(packages, (pack, file, imported) =>
     DATABASE_SERVICES.includes(pack.name) && !file.isTest && users.has(packageOf(imported) ?? "")
-      ? `${file.path} depends on @hearth/findings by importing ${imported}; move this code to services/findings`
+      ? `${file.path} depends on @hearth/findings by importing ${imported}; move this code to services/addons/findings`
       : undefined,
   );
 }

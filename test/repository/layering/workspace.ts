@@ -40,6 +40,7 @@ export interface Declared {
 }
 
 const GENERATED = "libs/proto/src/gen";
+const ADDONS = "services/addons";
 
 export function readPackages(root: string): Package[] {
   return packageFolders(root).map(({ folder, kind }) => {
@@ -72,7 +73,8 @@ function packageFolders(root: string): { folder: string; kind: Package["kind"] }
       .map((entry) => ({ folder: `${parent}/${entry.name}`, kind }));
   return [
     ...under("libs", "lib"),
-    ...under("services", "service"),
+    ...under("services", "service").filter(({ folder }) => folder !== ADDONS),
+    ...under(ADDONS, "service"),
     { folder: "ui", kind: "ui" },
     { folder: "cli", kind: "cli" },
   ];

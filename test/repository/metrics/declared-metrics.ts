@@ -33,7 +33,7 @@ const LABELS_ARGUMENT = new Map([
  * @throws if a name, a help text or a label is computed.
  */
 export function declaredMetrics(): DeclaredMetric[] {
-  return globSync("{libs,services}/*/src/**/*.ts", { cwd: REPOSITORY_ROOT })
+  return globSync("{libs,services,services/addons}/*/src/**/*.ts", { cwd: REPOSITORY_ROOT })
     .filter((path) => !path.endsWith(".test.ts"))
     .flatMap(metricsIn)
     .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -77,7 +77,7 @@ function metricsIn(path: string): DeclaredMetric[] {
         type: callee,
         labels: labels === undefined ? [] : list(labels),
         help: text(args[1]),
-        folder: path.split("/", 2).join("/"),
+        folder: path.split("/src/")[0]!,
       };
     });
 }

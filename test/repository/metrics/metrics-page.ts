@@ -12,10 +12,10 @@ const PAGE = "docs/reference/metrics.md";
 const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "The process": [
     "libs/telemetry",
-    "services/console",
+    "services/addons/console",
     "libs/limits",
     "services/standalone",
-    "services/self-profiler",
+    "services/addons/self-profiler",
   ],
   Requests: ["libs/rpc"],
   "Access and TLS": ["libs/auth", "libs/server"],
@@ -26,10 +26,10 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Compaction worker": ["services/compaction-worker"],
   "Query frontend": ["services/query-frontend"],
   "Query backend": ["services/query-backend"],
-  Scraper: ["services/scraper"],
-  "Debug files": ["services/debug-files"],
-  "Recording rules": ["services/ruler"],
-  Findings: ["services/findings"],
+  Scraper: ["services/addons/scraper"],
+  "Debug files": ["services/addons/debug-files"],
+  "Recording rules": ["services/addons/ruler"],
+  Findings: ["services/addons/findings"],
 };
 
 const INTRODUCTION = `# Metrics

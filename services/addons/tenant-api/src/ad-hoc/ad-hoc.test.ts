@@ -63,7 +63,7 @@ describe("ad hoc profiles", () => {
 
   it("stores a JFR file's profiles, but not its environment", () => {
     const upload = readFileSync(
-      new URL("../../../../test/fixtures/profiles/files/jdk17-default.jfr.gz", import.meta.url),
+      new URL("../../../../../test/fixtures/profiles/files/jdk17-default.jfr.gz", import.meta.url),
     );
     const stored = storableBytes(upload);
     const hasEnvironment = (bytes: Uint8Array) => gunzipSync(bytes).includes("InitialEnvironmentVariable");

@@ -1,4 +1,4 @@
-import { expect } from "@jest/globals";
+import { afterAll, beforeAll, expect } from "@jest/globals";
 
 import {
   accessibilityFindings,
@@ -6,13 +6,23 @@ import {
   screenshotDifferences,
   sidewaysScrollers,
   SIZES,
+  startShopServer,
+  type TestServer,
 } from "./harness/index.ts";
 import { openScreen, SCREEN_NAMES } from "./harness/screens.ts";
+
+// The shared server's clock has run for as long as the other tests took, and a warning about
+// rejected profiles disappears after some minutes. So the screenshots need a fresh server.
+let server: TestServer;
+beforeAll(async () => {
+  server = await startShopServer();
+}, 180_000);
+afterAll(async () => await server[Symbol.asyncDispose]());
 
 for (const screen of SCREEN_NAMES) {
   for (const size of ["wide", "medium", "phone"] as const) {
     browserTest(`${screen} (${size}) fits, is accessible and matches its baselines`, async (ui) => {
-      const page = await openScreen(ui, screen, { size });
+      const page = await openScreen(ui, screen, { size, server });
       const problems = await sidewaysScrollers(page);
       // Switch the theme without a reload, to also test that charts and graphs are repainted.
       for (const theme of ["light", "dark"] as const) {

@@ -1,4 +1,3 @@
-import { createHook } from "node:async_hooks";
 import { describe, expect, it } from "@jest/globals";
 
 import { compressZstd, decompressZstd } from "./zstd.ts";
@@ -7,15 +6,6 @@ const RAW = Buffer.from(Array.from({ length: 3000 }, (_, i) => i * i).join());
 const FRAME = compressZstd(RAW);
 
 describe("decompressZstd", () => {
-  it("creates no context after the first, which relies on Node's internals", () => {
-    decompressZstd(FRAME, RAW.length);
-    const created: string[] = [];
-    const hook = createHook({ init: (_, type) => created.push(type) }).enable();
-    const raw = decompressZstd(FRAME, RAW.length);
-    hook.disable();
-    expect([RAW.equals(raw), created]).toEqual([true, []]);
-  });
-
   it.each([
     { name: "a corrupt frame", stored: FRAME.map((byte) => byte ^ 1), sizeBytes: RAW.length },
     { name: "a frame that is one byte too long", stored: FRAME, sizeBytes: RAW.length - 1 },

@@ -1,10 +1,4 @@
-import {
-  constants,
-  createZstdDecompress,
-  zstdCompressSync,
-  type ZstdDecompress,
-  zstdDecompressSync,
-} from "node:zlib";
+import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { releaseBytes } from "@hearth/runtime";
 
 /** Level 3 is Zstandard's default trade-off between speed and size. */
@@ -64,41 +58,5 @@ export function decompressZstd(stored: Uint8Array, sizeBytes: number): Uint8Arra
   // the frame without needing a second chunk. We also cap the chunk size, because `sizeBytes` was
   // read from the block and may be corrupt.
   const chunkSize = Math.min(Math.max(64, sizeBytes + 1), stored.length * 1024 + (256 << 10));
-  const raw =
-    sizeBytes > 0 && sizeBytes < chunkSize ? decompressWithKeptContext(stored, sizeBytes) : undefined;
-  return raw ?? zstdDecompressSync(stored, { maxOutputLength: limit, chunkSize });
-}
-
-/** These are the internals of a stream that `zstdDecompressSync` itself uses. */
-interface NativeStream {
-  readonly _handle?: { writeSync?(flush: number, ...inputAndOutput: [...Slice, ...Slice]): void } | null;
-  /** After a write, this has the unused bytes of the output and of the input. */
-  readonly _writeState?: Uint32Array;
-}
-
-type Slice = [bytes: Uint8Array, offset: number, length: number];
-
-let keptStream: (ZstdDecompress & NativeStream) | undefined;
-
-/**
- * `zstdDecompressSync` creates a stream and a context for each call, which takes longer than
- * decompressing a column of rows. Node has no public way to reuse them without waiting.
- *
- * @returns undefined unless the frame has exactly `sizeBytes`. The caller then uses
- *   `zstdDecompressSync`, as it does if a version of Node lacks these internals.
- */
-function decompressWithKeptContext(stored: Uint8Array, sizeBytes: number): Uint8Array | undefined {
-  const stream: NonNullable<typeof keptStream> = (keptStream ??= createZstdDecompress().on(
-    "error",
-    () => {},
-  ));
-  const { _handle: handle, _writeState: unused } = stream;
-  if (!handle?.writeSync || !unused) return undefined;
-  // The extra byte reveals a frame that is too long.
-  const raw = Buffer.allocUnsafe(sizeBytes + 1);
-  handle.writeSync(constants.ZSTD_e_end, stored, 0, stored.length, raw, 0, raw.length);
-  if (!stream.destroyed && unused[0] === 1 && unused[1] === 0) return raw.subarray(0, sizeBytes);
-  // The context may be in the middle of a frame, which the next input must not continue.
-  stream.destroy();
-  return (keptStream = undefined);
+  return zstdDecompressSync(stored, { maxOutputLength: limit, chunkSize });
 }

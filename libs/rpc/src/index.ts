@@ -1,6 +1,5 @@
 export {
   abortReason,
-  CALL_IS_OVER,
   fromConnectError,
   httpStatusOf,
   isAbort,

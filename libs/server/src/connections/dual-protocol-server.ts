@@ -59,8 +59,7 @@ export type RequestHandler = (request: IncomingMessage, response: ServerResponse
 /**
  * Serves HTTP/1.1 and HTTP/2 on the same port, with or without TLS, detecting the protocol from the
  * first bytes of each connection. The class extends Node's HTTP/1.1 server, which takes care of
- * listening and timeouts. A failed TLS handshake triggers
- * a `handshakeError` event.
+ * listening and timeouts. A failed TLS handshake triggers a `handshakeError` event.
  *
  * `Upgrade: h2c` is not supported, since RFC 9113 removed it.
  */
@@ -72,7 +71,7 @@ export class DualProtocolServer extends Http1Server {
   readonly #undecided = new Set<Socket>();
   readonly #http1 = new Http1Connections();
   readonly #sessions = new Set<ServerHttp2Session>();
-  readonly #http2Sockets = new Set<Socket>();
+  readonly #connections = new Set<OpenConnection>();
   readonly #open: OpenConnections;
   readonly #http1Connections = new WeakMap<Socket, OpenConnection>();
   readonly #handler: RequestHandler;
@@ -103,38 +102,24 @@ export class DualProtocolServer extends Http1Server {
   override emit(event: string, ...args: unknown[]): boolean {
     if (event === "clientError") {
       const [error, socket] = args as [NodeJS.ErrnoException, Socket];
-      if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && hasOwnReadTimeout(socket)) return true;
+      if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && withOwnTimeout.has(socket)) return true;
     }
     return super.emit(event, ...args);
   }
 
   /**
-   * Stops listening, closes idle connections and sends GOAWAY to HTTP/2 clients. Requests that are
-   * in progress are allowed to finish.
+   * Closes idle connections and sends GOAWAY to HTTP/2 clients. Requests that are in progress are
+   * allowed to finish. Node calls this when the server stops listening.
    */
-  override close(callback?: (error?: Error) => void): this {
-    super.close(callback);
-    this.closeIdleConnections();
-    return this;
-  }
-
   override closeIdleConnections(): void {
-    this.#closeUndecided();
+    for (const socket of this.#undecided) socket.destroy();
     this.#http1.close();
     for (const session of this.#sessions) session.close();
   }
 
   /** Closes all connections, aborting pending requests. */
   override closeAllConnections(): void {
-    this.#http1.destroy();
-    this.#closeUndecided();
-    for (const session of this.#sessions) session.destroy();
-    // After a graceful close, Node waits for the client to close its side, which may never happen.
-    for (const socket of this.#http2Sockets) socket.destroy();
-  }
-
-  #closeUndecided(): void {
-    for (const socket of this.#undecided) socket.destroy();
+    for (const { close } of this.#connections) close();
   }
 
   #onConnection(socket: Socket): void {
@@ -142,11 +127,15 @@ export class DualProtocolServer extends Http1Server {
     // We destroy the socket itself, because an HTTP/2 session would wait for its client to read.
     let outermost = socket;
     const connection = this.#open.add(() => outermost.destroy());
-    socket.once("close", () => this.#open.delete(connection));
+    this.#connections.add(connection);
+    socket.once("close", () => {
+      this.#open.delete(connection);
+      this.#connections.delete(connection);
+      this.#undecided.delete(socket);
+    });
     if (socket.destroyed) return;
     if (this.#tls === undefined) return this.#sniff(socket, connection);
     this.#undecided.add(socket);
-    socket.once("close", () => this.#undecided.delete(socket));
     this.#tls.accept(socket, (secure) => {
       outermost = secure;
       this.#undecided.delete(socket);
@@ -188,7 +177,6 @@ export class DualProtocolServer extends Http1Server {
     // Node's HTTP/1.1 server accepted the socket, and lets it stay half open. A session would then
     // not notice that its client has left, and its calls would run on.
     socket.allowHalfOpen = false;
-    this.#http2Sockets.add(socket.once("close", () => this.#http2Sockets.delete(socket)));
     const session = performServerHandshake(socket, {
       settings: {
         initialWindowSize: STREAM_WINDOW_BYTES,
@@ -237,7 +225,7 @@ export class DualProtocolServer extends Http1Server {
    */
   #limitTime(stream: ServerHttp2Stream): void {
     const onDeadline = (): void => {
-      if (!hasOwnReadTimeout(stream)) cancel(stream);
+      if (!withOwnTimeout.has(stream)) cancel(stream);
     };
     stream.setTimeout(this.#limits.stallTimeoutMs);
     stream.on("timeout", () => {
@@ -258,7 +246,7 @@ export class DualProtocolServer extends Http1Server {
 }
 
 /** The HTTP/1.1 sockets and HTTP/2 streams whose current request has a time limit of its own. */
-const exempt = new WeakSet<object>();
+const withOwnTimeout = new WeakSet<object>();
 
 /**
  * Gives the client `limitMs` to send the body of this request, instead of the listener's
@@ -274,20 +262,16 @@ export function replaceReadTimeout(
   const limit = deadline(limitMs, clock);
   const end = (): void => {
     limit[Symbol.dispose]();
-    exempt.delete(channel);
+    withOwnTimeout.delete(channel);
     channel.off("close", end);
   };
   limit.signal.addEventListener("abort", () => {
-    if ("stream" in request) request.stream.close(constants.NGHTTP2_CANCEL);
-    channel.destroy();
+    if ("stream" in request) cancel(request.stream);
+    else channel.destroy();
   });
-  exempt.add(channel);
+  withOwnTimeout.add(channel);
   request.once("end", end);
   channel.once("close", end);
-}
-
-function hasOwnReadTimeout(socketOrStream: object): boolean {
-  return exempt.has(socketOrStream);
 }
 
 function cancel(stream: ServerHttp2Stream): void {

@@ -70,11 +70,6 @@ export class Http1Connections {
     }
   }
 
-  /** Closes all connections, aborting pending requests. */
-  destroy(): void {
-    for (const socket of this.#bytesReadWhenIdle.keys()) socket.destroy();
-  }
-
   #onResponseClosed(socket: Socket): void {
     const unanswered = this.#unanswered.get(socket);
     if (unanswered === undefined || socket.destroyed) return;

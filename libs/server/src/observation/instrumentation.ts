@@ -28,34 +28,21 @@ interface RequestLabels {
  * Records per-route metrics for every request to `app`. A request is timed from the arrival of its
  * headers until the response ends or the connection closes.
  */
-export function countRequests(app: FastifyInstance, counting: RequestCounting): void {
-  app.addHook("onRequest", (request, reply, done) => {
-    const labels = { method: request.method, route: routeLabel(request.routeOptions.url) };
-    countRequest(labels, request.raw, reply.raw, counting);
+export function countRequests(app: FastifyInstance, { metrics, clock }: RequestCounting): void {
+  app.addHook("onRequest", ({ method, routeOptions, raw: request }, { raw: response }, done) => {
+    const labels = { method, route: routeLabel(routeOptions.url) };
+    const startMs = clock.monotonicMs();
+    metrics.inflightRequests.inc(labels);
+    response.once("close", () => {
+      metrics.inflightRequests.dec(labels);
+      const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000;
+      metrics.requestSeconds.observe(
+        { ...labels, status_code: String(statusOf(response)), ws: "false" },
+        elapsedSeconds,
+      );
+      observeSizes(metrics, labels, request, response);
+    });
     done();
-  });
-}
-
-/**
- * Records metrics for one request, timing it from now until the response ends or the connection
- * closes.
- */
-function countRequest(
-  labels: RequestLabels,
-  request: IncomingMessage,
-  response: ServerResponse,
-  { metrics, clock }: RequestCounting,
-): void {
-  const startMs = clock.monotonicMs();
-  metrics.inflightRequests.inc(labels);
-  response.once("close", () => {
-    metrics.inflightRequests.dec(labels);
-    const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000;
-    metrics.requestSeconds.observe(
-      { ...labels, status_code: String(statusOf(response)), ws: "false" },
-      elapsedSeconds,
-    );
-    observeSizes(metrics, labels, request, response);
   });
 }
 

@@ -1,7 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { buffer } from "node:stream/consumers";
-import { promisify } from "node:util";
-import { gunzip } from "node:zlib";
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import {
@@ -17,7 +15,7 @@ import {
   setTrailerStatus,
 } from "@connectrpc/connect/protocol-grpc";
 import { shorten } from "@hearth/errors";
-import { errorInfoOf, httpStatusOf, rejectionIn } from "@hearth/rpc";
+import { errorInfoOf, gzipCompression, httpStatusOf, rejectionIn } from "@hearth/rpc";
 
 import { incomingRequestKey } from "../limits/bounded-requests.ts";
 import { discardUnreadBody } from "../limits/read-body.ts";
@@ -34,8 +32,6 @@ const MAX_WORD_CHARACTERS = 1000;
  * accept only 8 KiB of trailers, so we leave out details that do not fit.
  */
 const MAX_STATUS_CHARACTERS = 7500;
-
-const gunzipAsync = promisify(gunzip);
 
 /**
  * Wraps a handler to work around three problems in Connect.
@@ -93,7 +89,7 @@ async function correctConnect(
   if (!isError || response.body === undefined) return response;
   const header = new Headers(response.header);
   const sent = await buffer(response.body);
-  const body = header.has("content-encoding") ? await gunzipAsync(sent) : sent;
+  const body = header.has("content-encoding") ? await gzipCompression.decompress(sent, Infinity) : sent;
   const error = correctError(errorFromJsonBytes(body, undefined, new ConnectError("")), withoutLongValues);
   noteFailure(request.contextValues?.get(incomingRequestKey), connectFailure(error));
   const corrected = errorToJsonBytes(error, undefined);

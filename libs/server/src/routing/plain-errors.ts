@@ -82,37 +82,13 @@ const CODE_OF_STATUS: ReadonlyMap<number, Code> = new Map([
 ]);
 
 /**
- * Records which HTTP methods each route accepts, so that we can distinguish a wrong method (405)
- * from an unknown path (404).
- */
-class RouteTable {
-  readonly #routes: { readonly segments: readonly string[]; readonly methods: readonly string[] }[] = [];
-
-  add(url: string, methods: string | readonly string[]): void {
-    this.#routes.push({ segments: url.split("/"), methods: [methods].flat() });
-  }
-
-  /**
-   * Returns the distinct HTTP methods of all routes that match `path`. The list is empty if the
-   * path is unknown.
-   */
-  methodsOf(path: string): string[] {
-    const segments = path.split("/");
-    const matching = this.#routes.filter((route) => matches(route.segments, segments));
-    return [...new Set(matching.flatMap((route) => route.methods))];
-  }
-}
-
-/**
  * Installs the handler for requests that match no route. If the path exists but the method is
  * wrong, the handler responds with 405 and an `Allow` header. Otherwise it responds with 404. Both
  * responses are plain text.
  */
 export function handleUnrouted(app: FastifyInstance): void {
-  const table = new RouteTable();
-  app.addHook("onRoute", (route) => table.add(route.url, route.method));
-  app.setNotFoundHandler((request, reply) => {
-    const methods = table.methodsOf(request.url.split("?", 1)[0]!);
+  app.setNotFoundHandler(({ url }, reply) => {
+    const methods = app.supportedMethods.filter((method) => app.findRoute({ method, url }) !== null);
     return methods.length === 0
       ? sendText(reply, 404, "404 page not found")
       : methodNotAllowed(reply, methods);
@@ -172,14 +148,4 @@ function explain(error: Error, { headers }: FastifyRequest): Rejection | undefin
     problem: `content-type is malformed or not supported here: ${shorten(headers["content-type"] ?? "none")}`,
     remedy: "use the media type of the body, such as application/json or application/x-protobuf",
   });
-}
-
-/**
- * Returns whether a path matches a route pattern. As in Fastify, `:name` matches any single
- * segment, and a trailing `*` matches the rest of the path.
- */
-function matches(pattern: readonly string[], segments: readonly string[]): boolean {
-  const open = pattern.at(-1) === "*";
-  if (open ? segments.length < pattern.length : segments.length !== pattern.length) return false;
-  return pattern.every((part, index) => part === segments[index] || part.startsWith(":") || part === "*");
 }

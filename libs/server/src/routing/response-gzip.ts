@@ -1,9 +1,5 @@
-import { promisify } from "node:util";
-import { gzip } from "node:zlib";
-
+import { gzipCompression } from "@hearth/rpc";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-
-const compressGzip = promisify(gzip);
 
 /**
  * The minimum size at which a response is compressed. Anything smaller already fits in one packet.
@@ -23,7 +19,7 @@ export function compressPlainResponses(app: FastifyInstance): void {
     reply.header("Vary", "Accept-Encoding");
     if (!acceptsEncoding(request.headers["accept-encoding"], "gzip")) return payload;
     reply.header("Content-Encoding", "gzip").removeHeader("Content-Length");
-    return compressGzip(payload);
+    return gzipCompression.compress(typeof payload === "string" ? Buffer.from(payload) : payload);
   });
 }
 

@@ -4,7 +4,6 @@ import { base64Decode } from "@bufbuild/protobuf/wire";
 import {
   type ConnectRouter,
   type ConnectRouterOptions,
-  type HandlerContext,
   type ContextValues,
   createContextValues,
   type Interceptor,
@@ -15,7 +14,6 @@ import { rejection, shorten } from "@hearth/errors";
 import {
   type AdmitCall,
   binaryOptions,
-  CALL_IS_OVER,
   callerKey,
   callerTimeKey,
   gzipCompression,
@@ -157,7 +155,6 @@ export function routerOptions(options: RpcRoutesOptions): ConnectRouterOptions {
     jsonOptions,
     binaryOptions,
     requestGate(context) {
-      useSharedAbortReason(context);
       noteTrailer(context.values.get(incomingRequestKey), context.responseTrailer);
       gate(context);
     },
@@ -179,15 +176,6 @@ export function mountRpcs(router: ConnectRouter, options: RpcRoutesOptions): voi
 
 function compressionsOf({ compress }: RpcRoutesOptions): Compression[] {
   return compress ? [gzipCompression] : [];
-}
-
-/**
- * Connect aborts each finished call without giving a reason, so Node creates an exception with a
- * stack trace. Supplying a shared reason instead saves about 4% of the CPU time of a small query.
- */
-function useSharedAbortReason(context: HandlerContext & { abort?: (reason?: unknown) => void }): void {
-  const { abort } = context;
-  if (abort) context.abort = (reason = CALL_IS_OVER) => abort(reason);
 }
 
 function contextOf({ id, raw }: FastifyRequest): ContextValues {

@@ -41,6 +41,13 @@ describe("parseFunctionName", () => {
     expect(parseFunctionName(name)).toMatchObject({ package: pkg, short });
   });
 
+  it.each([
+    ["shop/main.go", "go"],
+    ["shop/main.c", "plain"],
+  ])("reads main.cold in %s as %s", (file, syntax) => {
+    expect(parseFunctionName("main.cold", file).syntax).toBe(syntax);
+  });
+
   it("orders the forms from longest to shortest", () => {
     expect(parseFunctionName("shop/pricing.(*Engine).Quote.func1").forms).toEqual([
       "shop/pricing.(*Engine).Quote.func1",

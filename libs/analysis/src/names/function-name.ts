@@ -38,6 +38,8 @@ export function parseFunctionName(name: string, file = ""): FunctionName {
     parseDotnet(text) ??
     parseNative(text) ??
     parseDotted(text) ??
+    // A Go function can look like the part that GCC splits off a C function: `main.cold`.
+    (file.endsWith(".go") ? parseGo(text) : undefined) ??
     parsed("plain", "", [text, text])
   );
 }

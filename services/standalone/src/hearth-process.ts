@@ -160,7 +160,8 @@ export class HearthProcess implements AsyncDisposable {
       this.#publicContent(components, ui.public),
     );
     this.#publicServer = publicServer;
-    await this.#context.resources.use(status).start(publicServer.port);
+    const host = this.#settings.server.httpListenAddress;
+    await this.#context.resources.use(status).start({ host, port: publicServer.port });
     const adminServer =
       this.#settings.adminServer.mode === "disabled"
         ? undefined

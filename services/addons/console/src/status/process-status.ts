@@ -15,6 +15,8 @@ import { COMPONENTS, type ComponentName } from "./process-list.ts";
 
 const MAX_HEARTBEAT_BYTES = 8192;
 const MAX_PROBLEM_LENGTH = 1000;
+/** Every machine has these addresses, so they would not tell machines apart. */
+const ORDINARY_HOSTS: ReadonlySet<string> = new Set(["", "0.0.0.0", "::", "localhost", "127.0.0.1", "::1"]);
 
 export interface ProcessStatusDeps {
   readonly runs: (component: ComponentName) => boolean;
@@ -89,9 +91,9 @@ export class ProcessStatus implements AsyncDisposable {
    * Starts recording metrics. A process that runs a compaction worker or a query frontend also
    * starts sending heartbeats, because no address setting lets other processes discover it.
    */
-  async start(httpPort: number): Promise<void> {
+  async start(listener: { readonly host: string; readonly port: number }): Promise<void> {
     const { clock, runs, isSingleProcess, openMetastores, openBackends } = this.#deps;
-    this.#name = `${hostname()}:${httpPort}`;
+    this.#name = processName(listener);
     this.#tasks.spawn("metric history", (stop) => this.#history.recordUntil(stop));
     if (isSingleProcess || !(runs("compaction-worker") || runs("query-frontend"))) return;
     const metastores = await openMetastores();
@@ -123,4 +125,13 @@ export class ProcessStatus implements AsyncDisposable {
       timeMs: BigInt(Math.floor(this.#deps.clock.nowMs())),
     });
   }
+}
+
+/**
+ * Returns the name that identifies a process in lists. Processes on one machine can have the same
+ * port if each listens on an address of its own, so such an address replaces the machine's name.
+ */
+export function processName({ host, port }: { readonly host: string; readonly port: number }): string {
+  if (ORDINARY_HOSTS.has(host)) return `${hostname()}:${port}`;
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

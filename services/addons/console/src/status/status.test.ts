@@ -1,3 +1,4 @@
+import { hostname } from "node:os";
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import {
@@ -12,11 +13,21 @@ import { ManualClock } from "@hearth/testing";
 import { HeartbeatTable, sendHeartbeatsUntil } from "./heartbeats.ts";
 import { mergeHistories, MetricHistory } from "./metric-history.ts";
 import { listProcesses } from "./process-list.ts";
+import { processName } from "./process-status.ts";
 
 const WORKER = create(ProcessSchema, {
   name: "worker",
   components: ["compaction-worker"],
   state: ProcessState.READY,
+});
+
+it.each([
+  ["", `${hostname()}:4040`],
+  ["127.0.0.1", `${hostname()}:4040`],
+  ["127.0.0.21", "127.0.0.21:4040"],
+  ["fd00::7", "[fd00::7]:4040"],
+])("a process that listens on %j is named %s", (host, want) => {
+  expect(processName({ host, port: 4040 })).toBe(want);
 });
 
 describe("the metric history", () => {

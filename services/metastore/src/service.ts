@@ -52,6 +52,8 @@ const PEER_CONNECTION = {
   readMaxBytes: 100 * 2 ** 20,
 };
 
+const READINESS_POLL_MS = 500;
+
 /**
  * A single metastore node. This class opens the node's files, runs its background tasks and reports
  * its readiness.
@@ -117,11 +119,18 @@ export class MetastoreService implements AsyncDisposable {
       this.#startLoops(group, parts);
       await parts.ownership.confirm(stop);
       await parts.catchUp.wait(stop);
+      if (hasPeers(this.#settings)) await this.#untilReady(stop);
     };
     // A node in a multi-node group may have to wait for its peers. Start it in the background, so
     // that it can report why it is not ready while it waits.
     if (hasPeers(this.#settings)) this.#tasks.spawn("metastore", open);
     else await open(this.#tasks.signal);
+  }
+
+  /** The wait after catching up begins when we notice it, and there may be no probe that asks. */
+  async #untilReady(stop: AbortSignal): Promise<void> {
+    while (this.readinessProblem() !== undefined) await this.#deps.clock.sleep(READINESS_POLL_MS, stop);
+    this.#deps.logger.info("metastore is ready");
   }
 
   /**

@@ -7,6 +7,7 @@ import { createClient } from "@connectrpc/connect";
 import { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { inProcessTransport } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
+import { noopLogger } from "@hearth/telemetry";
 import { freePorts } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
 
@@ -39,6 +40,21 @@ it("a restarted follower is ready only when it has applied its log again", async
   while (metastore.readinessProblem() !== undefined) await setImmediate();
 
   expect(metastore.status()!.appliedIndex).toBeGreaterThanOrEqual(lastIndex);
+}, 90_000);
+
+it("a node's wait for readiness runs out even if no probe asks", async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), "metastore-ready-"));
+  await using opened = new AsyncDisposableStack();
+  const names = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const logged: string[] = [];
+  const logger = { ...noopLogger, info: (message: string) => void logged.push(message) };
+  const common = { names, bucket: newBucket(), logger, more: { minReadyDurationMs: 100 } };
+  await Promise.all(
+    names.map((name, at) => startMember(join(folder.path, String(at)), { ...common, name }, opened)),
+  );
+  const readyCount = (): number => logged.filter((message) => message === "metastore is ready").length;
+  await until(async () => readyCount() >= 3);
+  expect(readyCount()).toBe(3);
 }, 90_000);
 
 async function registerBlocks({ metastore }: GroupMember): Promise<void> {

@@ -13,7 +13,7 @@ import { RaftNodeService, type NodeInfo } from "@hearth/proto/raft_node";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
 import { type Clock, systemClock, systemRandom } from "@hearth/runtime";
 import { readTlsFiles } from "@hearth/server";
-import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import { type Logger, MetricRegistry, noopLogger } from "@hearth/telemetry";
 
 import { MetastoreService, metastoreSettings, type MetastoreSettings } from "../../src/index.ts";
 
@@ -138,8 +138,9 @@ export async function startMember(
   {
     bucket,
     clock = clockOfBlocks,
+    logger = noopLogger,
     ...options
-  }: MemberOptions & { readonly bucket: ObjectStore; readonly clock?: Clock },
+  }: MemberOptions & { readonly bucket: ObjectStore; readonly clock?: Clock; readonly logger?: Logger },
   opened: AsyncDisposableStack,
 ): Promise<GroupMember> {
   const { name } = options;
@@ -153,7 +154,7 @@ export async function startMember(
     random: systemRandom,
     registry,
     requestMetrics: requestMetrics(new MetricRegistry()),
-    logger: noopLogger,
+    logger,
     retentionMsOf: () => 0,
     downsamplingAgesMsOf: () => ({}),
     overriddenTenants: () => [],

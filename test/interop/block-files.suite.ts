@@ -50,9 +50,8 @@ describe("DuckDB", () => {
     );
     for (const file of files) {
       const ours = Array.from(decodeParquet(readFileSync(file), { section: file }));
-      const filled = ours.filter(([, values]) => values.length > 0);
       expect(await query(`FROM '${file}'`)).toEqual(
-        Object.fromEntries(filled.map(([column, values]) => [column, Array.from(values)])),
+        Object.fromEntries(ours.map(([column, values]) => [column, Array.from(values)])),
       );
     }
   });

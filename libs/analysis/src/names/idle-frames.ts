@@ -10,7 +10,7 @@ const IDLE = endsWithAny(String.raw`\(idle\) Non.JS.threads.activity ThreadPoolE
   EpollEventLoop\.epollWait\w* ServerSocket(?:ChannelImpl)?\.accept StandardServer\.await
   ReferenceQueue\.remove waitForReferencePendingList CompileQueue::get WatcherThread::sleep
   os::signal_wait CallJavaMainInNewThread Threads::destroy_vm SyncWorker\.wait Arbiter\.sleep
-  Profiler::timerLoop`);
+  Profiler::timerLoop Http2Reader\.nextFrame`);
 
 /** These loops also run the work, so only they themselves and their direct waits are idle. */
 const LOOP = endsWithAny(String.raw`futures/thread\.py:_worker ThreadedTaskDispatcher\.handler_thread

@@ -29,6 +29,10 @@ describe("the idle part of a row", () => {
     ["a worker of an older Jetty", `${JETTY};org/eclipse/jetty/util/BlockingArrayQueue.poll;${PARK}`],
     ["a worker of the JDK's pool", `${POOL};java/util/concurrent/ThreadPoolExecutor.getTask;${TAKE}`],
     ["a consumer that no list names", `${THREAD};com/acme/Mailer$$Lambda_.run;com/acme/Mailer.drain;${TAKE}`],
+    [
+      "the reader of the Java agent's HTTP/2 connection",
+      `${POOL};okhttp3/TaskRunner.runTask;okhttp3/Http2Reader.nextFrame;okio/Source.read;sun/nio/ch/Net.poll`,
+    ],
     ["a timer", "com/acme/Reaper.run;com/acme/Reaper.loop;java/lang/Thread.sleep"],
     ["a native thread without a stack", "libc.so.6.__futex_abstimed_wait_common"],
     ["Node.js's event loop", ":(idle):0"],

@@ -26,7 +26,10 @@ const JAVA_UPLOAD_SECONDS = 10;
 const CPU = rate("process_cpu:cpu:nanoseconds:cpu:nanoseconds", "cpuNanos");
 /** A profiler that samples by the clock also counts a thread that waits for a core. */
 const RUNNING: Measure = { ...CPU, atMost: "runnableNanos", profileMs: 10_000 };
-const WALL = rate("wall:wall:nanoseconds:wall:nanoseconds", "wallNanos");
+const WALL: Measure = {
+  ...rate("wall:wall:nanoseconds:wall:nanoseconds", "wallNanos"),
+  withoutIdle: "busyNanos",
+};
 const HEAP = level("memory:inuse_space:bytes:space:bytes", "heldBytes");
 const MEMORY = [
   HEAP,
@@ -113,7 +116,11 @@ export const CALIBRATIONS: readonly Calibration[] = [
       rate("process_cpu:cpu:nanoseconds:wall:nanoseconds", "cpuNanos"),
       // The SDK counts the samples of an idle event loop, but gives them no wall time.
       { ...WALL, quantity: "busyNanos", profileMs: 60_000 },
-      rate("wall:samples:count:wall:nanoseconds", "wallNanos", SAMPLES_PER_NANO),
+      {
+        ...rate("wall:samples:count:wall:nanoseconds", "wallNanos", SAMPLES_PER_NANO),
+        withoutIdle: "busyNanos",
+        profileMs: 60_000,
+      },
       HEAP,
       level("memory:inuse_objects:count:space:bytes", "heldObjects"),
     ],

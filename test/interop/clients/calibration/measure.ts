@@ -11,6 +11,8 @@ const READING_INTERVAL_MS = 500;
 /** Says which of a program's own readings a profile type must agree with. */
 export interface Measure extends ViewedType {
   readonly quantity: Quantity;
+  /** Replaces `quantity` in the views that leave out idle threads. */
+  readonly withoutIdle?: Quantity;
   /** Converts the quantity to what the type counts, such as nanoseconds to samples. */
   readonly factor?: number;
   /** The profiler cannot tell this larger quantity from the real one, so it is the upper limit. */
@@ -27,8 +29,10 @@ export interface Measure extends ViewedType {
 
 /** Checks every point of every view against the truth during its time, and likewise their total. */
 export function checkViews(measure: Measure, views: readonly View[], readings: readonly Reading[]): Verdict {
-  const { quantity, atMost = quantity, factor = 1, pointTolerance = TOLERANCE, profileMs = 0 } = measure;
-  const results = views.map(({ name, points, isPerInstance }) => {
+  const { factor = 1, pointTolerance = TOLERANCE, profileMs = 0 } = measure;
+  const results = views.map(({ name, points, isPerInstance, hidesIdleThreads }) => {
+    const quantity = (hidesIdleThreads ? measure.withoutIdle : undefined) ?? measure.quantity;
+    const atMost = measure.atMost ?? quantity;
     const scale = factor / (isPerInstance ? new Set(readings.map(({ pid }) => pid)).size : 1);
     const expected = (truth: Quantity, period: Period): number => scale * truthOf(readings, truth, period);
     const arePointsMet = points.every((point) => {
@@ -47,7 +51,7 @@ export function checkViews(measure: Measure, views: readonly View[], readings: r
   const all = results.flatMap(({ ratios }) => ratios);
   const wrong = results.filter(({ isMet }) => !isMet);
   const lines = [
-    `${measure.profileType.split(":", 2).join(":")} is ${percent(mean(all))} of ${quantity}` +
+    `${measure.profileType.split(":", 2).join(":")} is ${percent(mean(all))} of ${measure.quantity}` +
       `${factor === 1 ? "" : ` × ${factor}`}, from ${percent(Math.min(...all))} to ${percent(Math.max(...all))}`,
     ...wrong.map(({ name, ratios }) => `  wrong in ${name}: ${ratios.map(percent).join(" ") || "no points"}`),
   ];

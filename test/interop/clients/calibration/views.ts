@@ -13,6 +13,8 @@ const FETCH_CHART = "../../../../ui/src/chart/fetch-chart.ts";
 export interface View {
   readonly name: string;
   readonly isPerInstance?: boolean;
+  /** Our own views leave idle threads out of wall time, and Grafana's include them. */
+  readonly hidesIdleThreads?: boolean;
   readonly points: readonly (Period & { readonly value: number })[];
 }
 
@@ -102,9 +104,10 @@ async function fetchUi(scope: Scope, type: ViewedType, steady: Period, signal: A
     const fromMs = grid.startMs + i * grid.stepMs;
     return { fromMs, toMs: fromMs + grid.stepMs, value };
   });
+  const kind = { isPerInstance: type.isLevel, hidesIdleThreads: true };
   return [
-    { name: "UI chart", isPerInstance: type.isLevel, points },
-    { name: "UI number", isPerInstance: type.isLevel, points: [{ ...steady, value: level }] },
+    { name: "UI chart", ...kind, points },
+    { name: "UI number", ...kind, points: [{ ...steady, value: level }] },
   ];
 }
 

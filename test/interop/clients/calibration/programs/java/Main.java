@@ -33,11 +33,16 @@ public class Main {
     long endMs = startMs + 1000 * Long.parseLong(System.getenv("RUN_SECONDS"));
     long lastMs = startMs;
     long wallNanos = 0;
+    long workNanos = 0;
     ProcessHandle self = ProcessHandle.current();
     for (long tick = 1; lastMs < endMs; tick++) {
+      long workStartNanos = System.nanoTime();
       burn();
       for (int i = 0; i < 8192; i++) LEAK.add(new byte[OBJECT_BYTES - HEADER_BYTES]);
       contend();
+      workNanos += System.nanoTime() - workStartNanos;
+      // No thread is idle while it works or waits for a lock, and two of them wait equally long.
+      long busyNanos = workNanos + 2 * WAIT_NANOS.get();
       long nowMs = System.currentTimeMillis();
       // Wall time passes in every thread, including those of the JVM.
       wallNanos += (nowMs - lastMs) * 1_000_000 * new File("/proc/self/task").list().length;
@@ -47,6 +52,7 @@ public class Main {
       long bytes = (long) LEAK.size() * OBJECT_BYTES;
       System.out.println(
           "{\"pid\":" + self.pid() + ",\"unixMs\":" + nowMs + ",\"wallNanos\":" + wallNanos
+              + ",\"busyNanos\":" + busyNanos
               + ",\"cpuNanos\":" + cpuNanos + ",\"runnableNanos\":" + runnableNanos
               + ",\"allocatedObjects\":" + LEAK.size() + ",\"allocatedBytes\":" + bytes
               + ",\"waits\":" + tick + ",\"waitNanos\":" + WAIT_NANOS + "}");

@@ -37,9 +37,7 @@ export function parseFunctionName(name: string, file = ""): FunctionName {
     parseScript(splitScriptFrame(text, oneLine(file.slice(-MAX_PARSED_LENGTH)))) ??
     parseDotnet(text) ??
     parseNative(text) ??
-    parseDotted(text) ??
-    // A Go function can look like the part that GCC splits off a C function: `main.cold`.
-    (file.endsWith(".go") ? parseGo(text) : undefined) ??
+    parseDotted(text, file) ??
     parsed("plain", "", [text, text])
   );
 }
@@ -137,10 +135,12 @@ function withoutArguments(text: string): string {
   return kept.replace(/ const$/u, "");
 }
 
-function parseDotted(text: string): FunctionName | undefined {
+function parseDotted(text: string, file: string): FunctionName | undefined {
   // Some names contain dots but have no package: compiler-generated copies of C functions, such as
-  // `free_bulk.part.0`, and frames without symbols, such as `libc.so.6`.
-  if (/^\w+\.(?:(?:isra|part|constprop|llvm)\.\d|cold$)|\.so\b|^[[/]/u.test(text)) return undefined;
+  // `free_bulk.part.0`, and frames without symbols, such as `libc.so.6`. But `main.cold` in a Go
+  // file is an ordinary function.
+  const isNative = /^\w+\.(?:(?:isra|part|constprop|llvm)\.\d|cold$)|\.so\b|^[[/]/u.test(text);
+  if (isNative && !file.endsWith(".go")) return undefined;
   const bare = text.replace(/(?<!\.)\(.*/su, "");
   if (/^(?:[A-Z]\w*\.){2}.*[A-Z]/u.test(bare) && !bare.includes("<locals>")) {
     return parseDotnet(text.replace(/^([\w.]+)\.(?=\w[^.(]*\.)/u, "$1!"));

@@ -12,7 +12,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { CanceledError, ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import { type Clock, FairQueue, ResourcePool } from "@hearth/runtime";
 
-/** What memory is used for. A tenant has a limit for each, so its queries cannot stop its agents. */
+/** A tenant has a limit for each use of memory, so its queries cannot stop its agents. */
 export type Use = "pushes" | "decoding" | "queries";
 
 /** The fraction of the total that a tenant may hold for one use. */
@@ -30,7 +30,7 @@ const LARGE_REQUEST_FRACTION = TENANT_FRACTION / 2;
 /** The longest wait for memory. Clients time out after about twice this time. */
 export const MAX_WAIT_MS = 5_000;
 
-/** What one request holds for one use. */
+/** An account counts the bytes that one request holds for one use. */
 interface Account {
   readonly use: Use;
   /** The use and the tenant. */

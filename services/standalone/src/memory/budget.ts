@@ -50,8 +50,8 @@ const WORK_WEIGHT = 6;
  */
 const CACHE_FRACTION = { alone: 3 / 4, besideCompaction: 0.55 };
 /**
- * What is set aside for connections. Their number follows the memory limit up to 2 GiB, and an idle
- * one takes about 16 KiB.
+ * We set this much aside for connections. Their number follows the memory limit up to 2 GiB, and an
+ * idle one takes about 16 KiB.
  */
 const CONNECTIONS = { fraction: 1 / 16, maxBytes: 128 * MIB };
 

@@ -21,10 +21,13 @@ export interface WriteRouteDeps {
 /** Makes the routes of `scope` receive bodies as bytes, regardless of their content type. */
 export function readBodiesAsBytes(scope: FastifyInstance, deps: WriteRouteDeps): void {
   scope.removeAllContentTypeParsers();
-  scope.addContentTypeParser("*", async (request: FastifyRequest) => {
+  scope.addContentTypeParser("*", (_request, _body, ignored) => ignored(null));
+  // We read in a hook, because Fastify closes the connection when a parser fails. A client that is
+  // still sending would then see a broken connection instead of our 413 or 429.
+  scope.addHook("preValidation", async (request) => {
     const limit = deps.distributor.bodyLimit(tenantOf(request));
     const maxBytes = Math.min(limit.bytes || Infinity, request.routeOptions.bodyLimit);
-    return readBody(request.raw, maxBytes, () => bodyTooLarge({ ...limit, bytes: maxBytes }));
+    request.body = await readBody(request.raw, maxBytes, () => bodyTooLarge({ ...limit, bytes: maxBytes }));
   });
 }
 
@@ -63,7 +66,7 @@ export function mirrorFor(request: FastifyRequest, { mirror }: WriteRouteDeps): 
  * @throws {ResourceExhaustedError} if there is no memory for preparing it.
  */
 export async function bodyOf(request: FastifyRequest, limit: BodyLimit): Promise<Uint8Array> {
-  const body = request.body instanceof Uint8Array ? request.body : new Uint8Array(0);
+  const body = request.body as Uint8Array;
   checkBodySize(body.length, limit);
   await chargeProfileMemory(request.raw, [body]);
   return body;

@@ -81,7 +81,8 @@ export function summarizeArrivals(arrivals: Arrivals): Block {
   const problem = arrivalsProblem(arrivals, quoteIfNeeded);
   return {
     ...paragraph(
-      `From ${period}: ${outcomes.join(", ") || "nothing arrived"}.`,
+      // Distributors keep their counts in memory, so the hour may have had more.
+      `From ${period}, or since the last restart: ${outcomes.join(", ") || "nothing arrived"}.`,
       problem ? "more" : undefined,
     ),
     headline: `${problem ?? `${plural(Number(profilesPerMinute), "profile")} arrived in the last minute`}.`,

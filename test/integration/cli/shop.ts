@@ -54,7 +54,7 @@ export async function shopSession(url: string, cwd: string): Promise<Session & A
       [/^PROCESS .*\n.* ready .*$/gmu, "(the process is ready)"],
       [/^Growth.*(?:\n(?!Received).+)?$/gmu, "(the growth)"],
       [/^Received: .*$/gmu, "(the rates)"],
-      [/From [\d: -]+to[\d: -]+UTC: \S+/gu, "From (the last hour): N"],
+      [/From [\d: -]+to[\d: -]+UTC(, [a-z ]+): \S+/gu, "From (the last hour)$1: N"],
       [/^\d\d:\d\d:\d\d | +\d+ (?:s|min) ago/gmu, " (time) "],
     ],
     [Symbol.asyncDispose]: () => program[Symbol.asyncDispose](),

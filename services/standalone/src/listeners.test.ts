@@ -1,8 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf, loadSettings } from "@hearth/config";
-import { noopLogger } from "@hearth/telemetry";
+import { type Logger, noopLogger } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 
-import { internalListener, requireProtectedPorts } from "./listeners.ts";
+import { internalListener, type Listener, requireProtectedPorts } from "./listeners.ts";
 import { mutualTlsSettings, requireKnownPeers } from "./mutual-tls-settings.ts";
 import { schemas } from "./settings.ts";
 
@@ -18,20 +19,28 @@ function check(given: Partial<typeof OFF>): void {
   requireProtectedPorts({ settings, metastoreHasPeers });
 }
 
+function listenerFor(argv: string[], logger: Logger = noopLogger): Listener {
+  const outcome = loadSettings(schemas, { argv, env: {}, readFile: () => "", versionText: "" });
+  if (outcome.type !== "run") throw new Error("expected settings");
+  return internalListener({ ...outcome, logger, internalTls: undefined, metastoreHasPeers: false });
+}
+
 describe("a process with an internal port", () => {
   it.each([
     [["-server.http-listen-address=10.0.0.1"], "10.0.0.1"],
     [["-server.http-listen-address=10.0.0.1", "-server.grpc-listen-address=127.0.0.1"], "127.0.0.1"],
   ])("opens it with %j on %s", (argv, host) => {
-    const outcome = loadSettings(schemas, {
-      argv,
-      env: {},
-      readFile: () => "",
-      versionText: "",
-    });
-    if (outcome.type !== "run") throw new Error("expected settings");
-    const context = { ...outcome, logger: noopLogger, internalTls: undefined, metastoreHasPeers: false };
-    expect(internalListener(context).host).toBe(host);
+    expect(listenerFor(argv).host).toBe(host);
+  });
+
+  it.each([
+    { argv: [], want: [] },
+    { argv: ["-auth.secret-file=secret", "-auth.file=auth.yaml"], want: [] },
+    { argv: ["-auth.secret-file=secret"], want: [expect.stringContaining("accepts all calls")] },
+  ])("warns only if its secret protects nothing: $argv", ({ argv, want }) => {
+    const { logger, events } = memoryLogger();
+    listenerFor(argv, logger);
+    expect(events.map(({ message }) => message)).toEqual(want);
   });
 
   it.each([

@@ -85,6 +85,11 @@ export function internalListener(
       "the metastore's Raft port accepts all calls without a certificate; set -metastore.raft.tls-ca-path, -tls-cert-path and -tls-key-path too",
     );
   }
+  if (!tls && auth.secretFile !== "" && auth.file === "") {
+    context.logger.warn(
+      "the internal port accepts all calls, because -auth.secret-file is only enforced together with -auth.file",
+    );
+  }
   return {
     ...publicListener(context.settings),
     ...(tls && { tls: serverTls(tls) }),

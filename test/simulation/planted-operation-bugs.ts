@@ -35,7 +35,7 @@ export const OPERATION_BUGS: readonly PlantedBug[] = [
     "tenants?.includes(tenant) ?? true",
     "true",
   ),
-  bug("rebuild: valid rollups are dropped", `${REBUILD}/finish-index.ts`, "!run.hasUnreadable", "false"),
+  bug("rebuild: valid rollups are dropped", `${REBUILD}/finish-index.ts`, "!context.hasUnreadable", "false"),
   bug(
     "rebuild: outdated rollups are kept",
     `${REBUILD}/restore-rollups.ts`,

@@ -233,9 +233,10 @@ describe("while one tenant overloads the server with pushes", () => {
     "other tenants can push, and memory stays bounded: 300 clients that announce 100 MiB and send one byte",
     async () => {
       await expectNoHarm(async () => {
-        const sockets = await Promise.all(Array.from({ length: 300 }, () => announceBody(server.url)));
-        // This push acts as a barrier: by the time it completes, the server has seen the 300
-        // requests above.
+        // The clients come one after the other, because nothing limits the rate of requests: Node
+        // handles all that arrive together in one turn.
+        const sockets: Socket[] = [];
+        while (sockets.length < 300) sockets.push(await announceBody(server.url));
         await pushAsNeighbor(server.url);
         for (const socket of sockets) socket.destroy();
       });
@@ -255,13 +256,15 @@ describe("while one tenant overloads the server with pushes", () => {
   }
 });
 
+/** Resolves once the server has seen the request, which it shows by sending `100 Continue`. */
 async function announceBody(url: string): Promise<Socket> {
   const { hostname, port } = new URL(url);
   const socket = connect(Number(port), hostname);
   await once(socket, "connect");
   socket.on("error", () => undefined);
   const headers = `host: ${hostname}\r\nx-scope-orgid: attacker\r\ncontent-length: ${100 * MIB}`;
-  socket.write(`POST ${INGEST} HTTP/1.1\r\n${headers}\r\n\r\nx`);
+  socket.write(`POST ${INGEST} HTTP/1.1\r\n${headers}\r\nexpect: 100-continue\r\n\r\nx`);
+  await once(socket, "data");
   return socket;
 }
 

@@ -3,19 +3,24 @@ import { createServer } from "node:net";
 
 import { systemRandom } from "@hearth/runtime";
 
+/** The ports from `start` up to, but not including, `end`. */
+export interface PortRange {
+  readonly start: number;
+  readonly end: number;
+}
+
 /**
  * The range of ports to choose from. It lies below the ephemeral port range, which starts at 32768
  * on Linux and 49152 elsewhere. An outgoing connection is therefore unlikely to take a node's port
  * while the node is down.
  */
-const LOWEST = 12_000;
-const HIGHEST = 32_000;
+export const STABLE_PORTS: PortRange = { start: 12_000, end: 32_000 };
 
 /** Finds distinct free ports that are likely to remain available while a process restarts. */
-export async function stablePorts(count: number): Promise<number[]> {
+export async function stablePorts(count: number, { start, end } = STABLE_PORTS): Promise<number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {
-    const port = LOWEST + Math.floor(systemRandom.next() * (HIGHEST - LOWEST));
+    const port = start + Math.floor(systemRandom.next() * (end - start));
     if (await isFree(port)) ports.add(port);
   }
   return [...ports];

@@ -2,7 +2,7 @@ import { join } from "node:path";
 
 import { type Component, COMPONENTS } from "../durability/components.ts";
 import { replayFlags, type ServerOptions, ServerProcess } from "../../support/server-process.ts";
-import { stablePorts } from "../../support/stable-ports.ts";
+import { type PortRange, stablePorts } from "../../support/stable-ports.ts";
 import { type NameServer, startNameServer } from "./name-server.ts";
 
 export interface ClusterOptions extends Pick<ServerOptions, "isTuned"> {
@@ -18,6 +18,8 @@ export interface ClusterOptions extends Pick<ServerOptions, "isTuned"> {
    * nodes are always listed.
    */
   readonly listsOnlyReady?: boolean;
+  /** Returns the range from which a segment writer and its replacements get their internal port. */
+  readonly writerPortsOf?: (index: number) => PortRange;
   /** Returns further options of one process. Its flags and variables are added to the others. */
   readonly optionsOf?: (component: Component, index: number) => Omit<ServerOptions, "dir">;
 }
@@ -156,6 +158,7 @@ export class Cluster implements AsyncDisposable {
         : [];
     const { flags = [], env, ...own } = this.#options.optionsOf?.(component, index) ?? {};
     const nodeOptions = [this.#names?.env["NODE_OPTIONS"], env?.["NODE_OPTIONS"]].join(" ").trim();
+    const rpcPorts = component === "segment-writer" ? this.#options.writerPortsOf?.(index) : undefined;
     const member = await ServerProcess.launch({
       ...own,
       dir: join(this.#options.dir, `${component}-${index}`),
@@ -167,7 +170,10 @@ export class Cluster implements AsyncDisposable {
         ...this.#options.flags,
         ...flags,
       ],
-      ports: { http: before ? portOf(before.url) : await this.#newPort(), rpc: await this.#newPort() },
+      ports: {
+        http: before ? portOf(before.url) : await this.#newPort(),
+        rpc: await this.#newPort(rpcPorts),
+      },
       isTuned: this.#options.isTuned,
       build: (this.#isStarted ? undefined : this.#options.earlierBuild) ?? own.build,
       env: { ...env, NODE_OPTIONS: nodeOptions },
@@ -181,9 +187,9 @@ export class Cluster implements AsyncDisposable {
    * Returns a free port that this cluster has not used before. We track the ports already handed
    * out, because a port still appears free until its process starts listening.
    */
-  async #newPort(): Promise<number> {
-    const [port = 0] = await stablePorts(1);
-    if (this.#usedPorts.has(port)) return this.#newPort();
+  async #newPort(range?: PortRange): Promise<number> {
+    const [port = 0] = await stablePorts(1, range);
+    if (this.#usedPorts.has(port)) return this.#newPort(range);
     this.#usedPorts.add(port);
     return port;
   }

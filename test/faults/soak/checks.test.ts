@@ -1,9 +1,12 @@
+import { slotTable } from "@hearth/placement";
+import { seededRandom } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 import { describe, expect, it } from "@jest/globals";
 
 import { Day } from "./day.ts";
 import { planFaults } from "./faults.ts";
 import { levelOf } from "./levels.ts";
+import { writerPortsOf } from "./writers.ts";
 
 describe("a line of memory", () => {
   it.each([
@@ -21,6 +24,19 @@ describe("a line of memory", () => {
     const line = { measure: "memory", name: "metastore", points } as const;
     expect(levelOf(line, { startMs: 0, endMs: 120 }).isLevel).toBe(isLevel);
   });
+});
+
+it("gives each writer the same shard, whichever of its ports it gets", () => {
+  const random = seededRandom(1);
+  for (let round = 0; round < 100; round++) {
+    const writers = [0, 1, 2].map((index) => {
+      const { start, end } = writerPortsOf(index);
+      const address = `127.0.0.1:${start + Math.floor(random.next() * (end - start))}`;
+      return { id: address, address };
+    });
+    const table = slotTable(writers);
+    expect(writers.map((_, slot) => table.writerOf(slot))).toEqual(writers);
+  }
 });
 
 it("goes on after a failed round, prints each failure, and throws the first at the end", async () => {

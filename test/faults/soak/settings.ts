@@ -6,6 +6,7 @@ import { authFileText } from "@hearth/auth/testing";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { TENANT as LEDGER_TENANT } from "../durability/client.ts";
+import { SPREAD_LIMITS } from "./writers.ts";
 
 /** In the short hours of the day. It is a quarter of the run, so most of the run is steady. */
 export const RETENTION_HOURS = 6;
@@ -42,6 +43,7 @@ export function writeSettings(dir: string, { hourMs, prometheusUrl, scraped }: S
     fleet: { retention_period: hours(RETENTION_HOURS, 30 * MINUTE_MS) },
     hearth: retention,
     trends: { compaction_downsample_5m_after: "12h" },
+    [LEDGER_TENANT]: SPREAD_LIMITS,
   };
   const roles = ["write", "read", "edit", "delete"] as const;
   const tokens = Object.fromEntries(TENANTS.map((name) => [name, { tenants: [name], roles }]));

@@ -15,6 +15,7 @@ import { buildAllocator } from "../../interop/scraping/allocator.ts";
 import { createMemoryCgroup, type MemoryCgroup } from "../../support/cgroup.ts";
 import { stablePorts } from "../../support/stable-ports.ts";
 import { writeSettings } from "./settings.ts";
+import { writerPortsOf } from "./writers.ts";
 
 /** These are at most half of the chart's limits, because the load is that of a small team. */
 export const LIMITS_MIB: Readonly<Record<Component, number>> = {
@@ -70,7 +71,14 @@ export async function startSite({ dir, logsDir, hourMs }: SiteOptions, opened: A
     ...writeSettings(dir, { hourMs, prometheusUrl: `http://127.0.0.1:${prometheusPort}`, scraped }),
   ];
   const cluster = opened.use(
-    await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags, optionsOf, listsOnlyReady: true }),
+    await Cluster.start({
+      dir,
+      sizes: REDUNDANT_SIZES,
+      flags,
+      optionsOf,
+      writerPortsOf,
+      listsOnlyReady: true,
+    }),
   );
   const { url } = opened.use(await startHaproxy(cluster, { command: haproxy, dir }));
   const targets = COMPONENTS.flatMap((component) =>

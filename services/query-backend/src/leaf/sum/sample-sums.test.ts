@@ -12,6 +12,12 @@ it("keeps its sums when the table grows", () => {
   expect([...low]).toEqual([5, 7]);
 });
 
+it("needs no new columns when a large table gains a few entries", () => {
+  const sums = added(new SampleSums(), 100_000, 5);
+  const { buffer } = sums.low;
+  expect(added(sums, 100_100, 7).low.buffer === buffer).toBe(true);
+});
+
 it("passes its columns on to one later query, without the sums", () => {
   const first = added(SampleSums.reused(), 3, 5);
   first.drain();

@@ -10,6 +10,11 @@ import type { IndexedStacks, Selection } from "../selection.ts";
 const WORD = 2 ** 52;
 /** A sum is `high * WORD + low`. This is the `high` of the largest sum, 2^63 - 1. */
 const LARGEST_HIGH = 2 ** 11 - 1;
+/**
+ * A shared table often gains a few entries during a query. Without this much room for them, a tiny
+ * query would allocate its long columns a second time, at twice the length.
+ */
+const HEADROOM = 1 / 8;
 
 /** The columns and filters that are needed to sum the samples of a dataset. */
 export interface SampledDataset {
@@ -64,7 +69,7 @@ export class SampleSums {
     this.#count = Math.max(this.#count, count);
     if (count <= this.low.length) return;
     // Copying zeros would make the kernel provide pages that we might never write to.
-    const length = Math.max(count, 2 * this.low.length);
+    const length = Math.max(Math.ceil(count * (1 + HEADROOM)), 2 * this.low.length);
     this.low = isEmpty ? new Float64Array(length) : grown(this.low, length);
     this.#touched = isEmpty ? new Uint32Array(length) : grown(this.#touched, length);
     if (this.high) this.high = grown(this.high, length);

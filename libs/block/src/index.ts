@@ -48,7 +48,7 @@ export type {
 } from "./merge/block-merge.ts";
 export { FaultySourcesError, type SourceFault } from "./merge/faulty-sources-error.ts";
 export { mergeBlocks } from "./merge/merge-blocks.ts";
-export { MergeMemory, type ServiceCounts } from "./merge/merge-memory.ts";
+export { MergeMemory, type ServiceCounts, type SourceCounts } from "./merge/merge-memory.ts";
 export { MemoryPartSink, type ByteSink } from "./byte-sink.ts";
 export { extentsOfPages, type PageSource, readSamplePages } from "./read-sample-pages.ts";
 export { ANY_SPAN, fetchPagesWithIds } from "./sections/ids-section.ts";

@@ -1,5 +1,11 @@
 import { rm } from "node:fs/promises";
-import { packBlockMeta, type SourceFault, VERIFY_READ_BYTES, MergeMemory } from "@hearth/block";
+import {
+  packBlockMeta,
+  type SourceCounts,
+  type SourceFault,
+  VERIFY_READ_BYTES,
+  MergeMemory,
+} from "@hearth/block";
 import { shareBucket, type BucketSource } from "@hearth/object-store";
 import { type MemoryPool, Threads, WorkerPool, type MemoryNeed } from "@hearth/worker-pool";
 import type { CompactionJob, StoredBlock } from "../jobs/job.ts";
@@ -73,7 +79,7 @@ export class ThreadMerger implements Merger, AsyncDisposable {
       bucket: bucket.handle,
       folder,
       memoryBytes: OUTPUT_MEMORY_BYTES,
-      need: predictJobMemory(job, jobMemoryBytes),
+      need: predictJobMemory(job.sources, jobMemoryBytes),
       jobMemoryBytes,
       ...this.#pace,
     };
@@ -104,9 +110,12 @@ export class ThreadMerger implements Merger, AsyncDisposable {
 
 /**
  * `MergeMemory` assumes that a merge fills its buffers. Small sources fill only `minBytes`, plus a
- * multiple of their stored size: 1 MiB of segments fills about 12 + 12 = 24 MiB.
+ * multiple of their stored size: 1 MiB of segments fills about 6 + 14 = 20 MiB.
  */
-const BUFFERS = { minBytes: 12 * 2 ** 20, perSegmentByte: 12, perBlockByte: 40 };
+const BUFFERS = {
+  segments: { minBytes: 6 * 2 ** 20, perByte: 14 },
+  blocks: { minBytes: 12 * 2 ** 20, perByte: 40 },
+};
 /** The memory that a merge needs for each distinct series. */
 const SERIES_BYTES = 2_400;
 
@@ -127,13 +136,11 @@ export function predictVerifyMemory(blocks: readonly Pick<StoredBlock, "sizeByte
 }
 
 /** Predicts a job's memory. The metastore has sized the job to fit `jobMemoryBytes` if it can. */
-function predictJobMemory({ sources }: CompactionJob, jobMemoryBytes: number): MemoryNeed {
+export function predictJobMemory(sources: readonly SourceCounts[], jobMemoryBytes: number): MemoryNeed {
   const bound = sources.reduce((memory, source) => memory.add(source), new MergeMemory());
-  const filledBytes = sources.reduce(
-    (sum, { kind, sizeBytes }) =>
-      sum + sizeBytes * (kind.type === "segment" ? BUFFERS.perSegmentByte : BUFFERS.perBlockByte),
-    BUFFERS.minBytes,
-  );
+  const areSegments = sources.every(({ kind }) => kind.type === "segment");
+  const { minBytes, perByte } = areSegments ? BUFFERS.segments : BUFFERS.blocks;
+  const filledBytes = sources.reduce((sum, { sizeBytes }) => sum + perByte * sizeBytes, minBytes);
   const unusedBytes = Math.max(0, new MergeMemory().bytes - filledBytes);
   // `MergeMemory` assumes that segments repeat each other's series. The series within one
   // dataset are all distinct, so we add memory for the dataset with the most.

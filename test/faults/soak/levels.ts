@@ -69,7 +69,7 @@ export const MEASURES = {
       };
     },
   },
-  // Each outage leaves about 200, which stay for their grace period.
+  // Each outage leaves up to 200, which stay for their grace period.
   orphans: {
     title: "Orphans in their grace period",
     share: 0,

@@ -92,6 +92,11 @@ export class Cluster implements AsyncDisposable {
     return this.#members.get(component)!;
   }
 
+  /** The Raft address of each metastore node, which is also its server ID. */
+  get raftPeers(): readonly string[] {
+    return this.#raftPeers;
+  }
+
   /** The most recent output of each process, for inclusion in test failure messages. */
   get logs(): string {
     return Array.from(this.#history, ([{ logs }, name]) => `--- ${name}\n${logs.slice(-3_000)}`).join("\n");

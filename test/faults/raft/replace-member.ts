@@ -1,11 +1,11 @@
 import { Code, DomainError } from "@hearth/errors";
+import { ANY_TERM } from "@hearth/raft-node";
 
 import { waitUntil } from "../../support/wait-until.ts";
 import { pick, type FaultContext } from "./fault-context.ts";
 import type { RaftCluster } from "./raft-cluster.ts";
 
 const WITHIN_MS = 30_000;
-const ANY_TERM = 2n ** 64n - 1n;
 
 /**
  * Replaces a random member of the group. We start a new node in the spare slot and wait for that

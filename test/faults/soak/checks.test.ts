@@ -6,7 +6,7 @@ import { describe, expect, it } from "@jest/globals";
 import { Day } from "./day.ts";
 import { planFaults } from "./faults.ts";
 import { levelOf } from "./levels.ts";
-import { writerPortsOf } from "./writers.ts";
+import { writerPortsOf } from "./roles.ts";
 
 describe("a line of memory", () => {
   it.each([

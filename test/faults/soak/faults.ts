@@ -1,14 +1,16 @@
 import { systemClock } from "@hearth/runtime";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
-import { metricOf } from "../cluster/cluster.ts";
 import { restartEach } from "../cluster/disruptions.ts";
 import { type Component, COMPONENTS } from "../durability/components.ts";
 import type { Day } from "./day.ts";
 import type { FaultKind } from "./incidents.ts";
+import { promote } from "./roles.ts";
 import type { Site } from "./site.ts";
 
 const OUTAGE_MS = 25_000;
+/** Within this time, all clients have found a new leader. */
+const SETTLING_MS = 3_000;
 /** The alerts look back five minutes, so the day ends with a longer time without faults. */
 const CALM_END_MS = 7 * MINUTE_MS;
 
@@ -50,20 +52,29 @@ export function planFaults(day: Day): { readonly atMs: number; readonly fault: F
   }));
 }
 
-/** Returns the index of the metastore node that leads, or -1 if none does. */
-export async function leaderOf({ cluster }: Site): Promise<number> {
-  const metric = 'pyroscope_metastore_raft_state{state="Leader"}';
-  const states = cluster.members("metastore").map((member) => metricOf(member, metric).catch(() => 0));
-  return (await Promise.all(states)).indexOf(1);
-}
-
 function kill(component: Component, index: number): Fault {
-  const inject = ({ cluster }: Site): Promise<void> => cluster.restart(component, index, "SIGKILL");
+  const inject = (site: Site): Promise<void> =>
+    disrupt(site, component, index, () => site.cluster.restart(component, index, "SIGKILL"));
   return { name: `kill -9 ${component}-${index}`, kind: "kill", component, inject };
 }
 
-async function restartOthers({ cluster }: Site): Promise<void> {
-  for (const component of COMPONENTS) await restartEach(cluster, component, { from: 1 });
+async function restartOthers(site: Site): Promise<void> {
+  for (const component of COMPONENTS)
+    await disrupt(site, component, 1, () => restartEach(site.cluster, component, { from: 1 }));
+}
+
+/** Runs `stop`, which stops process `index`. A metastore node is made the leader before that. */
+async function disrupt(
+  { cluster }: Site,
+  component: Component,
+  index: number,
+  stop: () => Promise<void>,
+): Promise<void> {
+  if (component !== "metastore") return stop();
+  await promote(cluster, index);
+  await systemClock.sleep(SETTLING_MS);
+  await stop();
+  await promote(cluster, 0);
 }
 
 /** Requests that were sent meanwhile take effect afterwards, long after their senders gave up. */

@@ -6,7 +6,7 @@ import { metricOf } from "../cluster/cluster.ts";
 import { COMPONENTS } from "../durability/components.ts";
 import type { ServerProcess } from "../../support/server-process.ts";
 import type { Span } from "./day.ts";
-import { leaderOf } from "./faults.ts";
+import { leaderOf } from "./roles.ts";
 import type { Site } from "./site.ts";
 
 const MIB = 2 ** 20;
@@ -132,7 +132,7 @@ function ofUntouched(read: (process: ServerProcess) => number | Promise<number>)
 
 /** Returns a function that reads a metric of the metastore's leader. It throws if there is none. */
 async function leaderMetrics(site: Site): Promise<(name: string, label?: string) => Promise<number>> {
-  const leader = site.cluster.members("metastore")[await leaderOf(site)];
+  const leader = site.cluster.members("metastore")[await leaderOf(site.cluster)];
   if (!leader) throw new Error("the metastore has no leader");
   return (name, label) => metricOf(leader, `pyroscope_metastore_${name}`, label);
 }

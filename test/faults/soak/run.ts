@@ -35,9 +35,9 @@ import { readErrors } from "./logs.ts";
 import { checkReservations } from "./memory.ts";
 import { installPrograms } from "./programs.ts";
 import { type Check, describeCheck, describeIncidents, writeReport } from "./report.ts";
+import { checkRoles } from "./roles.ts";
 import { TENANTS } from "./settings.ts";
 import { startSite } from "./site.ts";
-import { checkWriters } from "./writers.ts";
 
 /** A finding needs ten minutes of each version, after the programs have been built and started. */
 const MIN_MINUTES = 30;
@@ -113,7 +113,7 @@ async function liveThrough(world: World): Promise<Check[]> {
     await check("Logs", () => allExplained(errors, "errors")),
     await check("Memory limits", () => checkLimits(world)),
     await check("Reservations", () => checkReservations(world)),
-    await check("Writers", () => checkWriters(site.prometheus, day.endMs - day.startMs)),
+    await check("Roles", () => checkRoles(site.prometheus, day.endMs - day.startMs)),
     await check("Levels", () => checkLevels(lines, day)),
     await check("Alerts", () => checkAlerts(world)),
   );

@@ -6,7 +6,7 @@ import { authFileText } from "@hearth/auth/testing";
 import { MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { TENANT as LEDGER_TENANT } from "../durability/client.ts";
-import { SPREAD_LIMITS } from "./writers.ts";
+import { OPERATOR, SPREAD_LIMITS } from "./roles.ts";
 
 /** In the short hours of the day. It is a quarter of the run, so most of the run is steady. */
 export const RETENTION_HOURS = 6;
@@ -46,7 +46,10 @@ export function writeSettings(dir: string, { hourMs, prometheusUrl, scraped }: S
     [LEDGER_TENANT]: SPREAD_LIMITS,
   };
   const roles = ["write", "read", "edit", "delete"] as const;
-  const tokens = Object.fromEntries(TENANTS.map((name) => [name, { tenants: [name], roles }]));
+  const tokens = {
+    ...Object.fromEntries(TENANTS.map((name) => [name, { tenants: [name], roles }])),
+    [OPERATOR]: { tenants: "all", roles: ["operate"] },
+  } as const;
   const anonymous = { tenants: "all", roles: ["monitor"] } as const;
   return [
     `-config.file=${file("config.yaml", JSON.stringify({ metastore }))}`,
@@ -74,4 +77,17 @@ export function writeSettings(dir: string, { hourMs, prometheusUrl, scraped }: S
     "-scrape.tenant-id=apps",
     "-scraper.address=dnssrvnoa+_grpc._tcp.query-frontend.hearth.test",
   ];
+}
+
+/** Writes a second scrape job into `dir`, and returns the flag of the one scraper that knows it. */
+export function writeOwnScrapeJob(dir: string, scraped: string): string {
+  const job = {
+    job_name: "own",
+    static_configs: [{ targets: [scraped], labels: { service_name: "scraped-again" } }],
+    // A Go program records only one CPU profile at a time, and the other job asks for that.
+    profiling_config: { pprof_config: { process_cpu: { enabled: false } } },
+  };
+  const path = join(dir, "scrape.yaml");
+  writeFileSync(path, JSON.stringify({ scrape_configs: [job] }));
+  return `-scrape.config-file=${path}`;
 }

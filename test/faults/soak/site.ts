@@ -14,8 +14,8 @@ import { buildRelease, Installation } from "../../deploy/package/installation.ts
 import { buildAllocator } from "../../interop/scraping/allocator.ts";
 import { createMemoryCgroup, type MemoryCgroup } from "../../support/cgroup.ts";
 import { stablePorts } from "../../support/stable-ports.ts";
-import { writeSettings } from "./settings.ts";
-import { writerPortsOf } from "./writers.ts";
+import { promote, writerPortsOf } from "./roles.ts";
+import { writeOwnScrapeJob, writeSettings } from "./settings.ts";
 
 /** These are at most half of the chart's limits, because the load is that of a small team. */
 export const LIMITS_MIB: Readonly<Record<Component, number>> = {
@@ -57,13 +57,17 @@ export async function startSite({ dir, logsDir, hourMs }: SiteOptions, opened: A
       mkdirSync(join(dir, name));
     }
   }
+  const frontendFlagsOf = (index: number): string[] => [
+    "-target=query-frontend,scraper",
+    ...(index === 0 ? [writeOwnScrapeJob(dir, scraped)] : []),
+  ];
   const optionsOf: ClusterOptions["optionsOf"] = (component, index) => ({
     program: installation.program,
     env: { PATH: installation.env["PATH"], NODE_COMPILE_CACHE: installation.path("cache") },
     // Like a pod, a session gets its own share of the processors. Otherwise, worker threads would
     // yield to every other process, and not just to their own main thread.
     launcher: ["setsid", ...cgroups.get(`${component}-${index}`)!.launcher],
-    flags: component === "query-frontend" ? ["-target=query-frontend,scraper"] : [],
+    flags: component === "query-frontend" ? frontendFlagsOf(index) : [],
     onLog: (text) => appendFileSync(join(logsDir, `${component}-${index}.log`), text),
   });
   const flags = [
@@ -80,6 +84,7 @@ export async function startSite({ dir, logsDir, hourMs }: SiteOptions, opened: A
       listsOnlyReady: true,
     }),
   );
+  await promote(cluster, 0);
   const { url } = opened.use(await startHaproxy(cluster, { command: haproxy, dir }));
   const targets = COMPONENTS.flatMap((component) =>
     cluster.members(component).map((member, index) => podTarget(member.url, component, index)),

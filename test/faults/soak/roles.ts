@@ -87,7 +87,8 @@ async function checkLeader(prometheus: Prometheus, range: string): Promise<strin
 }
 
 async function checkWriters(prometheus: Prometheus, range: string): Promise<string> {
-  const metric = "pyroscope_segment_writer_segment_ingest_bytes_sum";
+  // Only stored bytes count. While the bucket hangs, each push also tries the other writers in vain.
+  const metric = "pyroscope_segment_writer_segment_size_bytes_sum";
   const series = await prometheus.query(`sum by (pod) (increase(${metric}[${range}]))`);
   const sizesBytes = Array.from(
     { length: WRITER_COUNT },
@@ -95,7 +96,7 @@ async function checkWriters(prometheus: Prometheus, range: string): Promise<stri
   );
   const totalBytes = sizesBytes.reduce((sum, sizeBytes) => sum + sizeBytes, 0);
   const shares = sizesBytes.map((sizeBytes) => sizeBytes / totalBytes);
-  const text = `The writers got ${shares.map((share) => `${(100 * share).toFixed(2)}%`).join(", ")} of the bytes.`;
+  const text = `The writers stored ${shares.map((share) => `${(100 * share).toFixed(2)}%`).join(", ")} of the bytes.`;
   assert.ok(shares[0]! >= MIN_WATCHED_SHARE, `${text} So the levels of writer 0 prove little.`);
   assert.ok(Math.min(...shares) > 0, `${text} So an idle writer was killed.`);
   return text;

@@ -44,6 +44,9 @@ it.each([
   { used: 839, threads: ["idle 20", "busy 300"], want: ["collect"] },
   { used: 839, threads: ["idle 40", "busy 300"], want: ["end idle 40", "collect"] },
   { used: 840, threads: ["idle 20", "busy 300"], want: ["end busy 300", "collect"] },
+  { used: 840, threads: ["idle 20", "busy 31"], want: ["end idle 20", "collect"] },
+  { used: 840, threads: ["idle 20", "busy 32"], want: ["end busy 32", "collect"] },
+  { used: 990, threads: ["busy 25", "outgrown 31"], want: ["collect"] },
   { used: 990, threads: ["ended 0"], want: ["collect"] },
 ])("does $want at $used MiB with $threads", ({ used, threads, isStarved, want }) => {
   const { limiter, actions } = limiterOf(used, threads, isStarved);

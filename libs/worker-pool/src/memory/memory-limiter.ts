@@ -77,13 +77,21 @@ export class MemoryLimiter {
   #endLargestThread(usedBytes: number): boolean {
     const canSpareThreads = usedBytes < this.#limitBytes * THRESHOLDS.endAny;
     const [largest] = this.#deps.threads.all
-      .filter(({ memory }) => memory.sizeBytes > 0 && !(canSpareThreads && shouldBeSpared(memory)))
+      .filter(({ memory }) => freesMemory(memory) && !(canSpareThreads && shouldBeSpared(memory)))
       .sort((a, b) => b.memory.sizeBytes - a.memory.sizeBytes);
     if (!largest) return false;
     this.#deps.onAction("end_thread");
     void largest.end(new MemoryLimitError({ usedBytes, limitBytes: this.#limitBytes }, "too_large"));
     return true;
   }
+}
+
+/**
+ * Whether ending a thread helps at all. A small one that is busy is replaced at once, and its tasks
+ * would fail for memory that others have taken.
+ */
+function freesMemory({ isBusy, sizeBytes }: ThreadMemory): boolean {
+  return isBusy ? sizeBytes >= MIN_ENDED_BYTES : sizeBytes > 0;
 }
 
 /** Whether a thread is too small to be worth ending, or its tasks keep to their reservations. */

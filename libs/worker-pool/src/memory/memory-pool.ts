@@ -303,8 +303,8 @@ export const THRESHOLDS = {
   /** Here, `MemoryLimiter` ends the largest thread, but spares tasks within their reservations. */
   end: 0.83,
   /**
-   * Here, it spares no thread. Under hostile load, the limiter can be 200 ms late, and usage has then
-   * overshot this point by 51 MiB, or a tenth of a small container.
+   * Here, it spares only threads that are small and busy. Under hostile load, the limiter can be
+   * 200 ms late, and usage has then overshot this point by 51 MiB, or a tenth of a small container.
    */
   endAny: 0.84,
 } as const;

@@ -1,5 +1,5 @@
 import { createClient } from "@connectrpc/connect";
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 
 import { Code, DeadlineExceededError, InvalidArgumentError, UnavailableError } from "@hearth/errors";
 import { TenantService } from "@hearth/proto/hearth/metastore/v1";
@@ -191,6 +191,40 @@ describe("ServicePool", () => {
     await clock.advance(1_000);
     expect(pool.members).toHaveLength(1);
     await pool[Symbol.asyncDispose]();
+  });
+
+  it("finds the new processes during a call if all have been replaced since the last lookup", async () => {
+    const [processes, clock] = [new FakeProcesses(), new ManualClock()];
+    let addresses = ["10.0.0.1", "10.0.0.2"];
+    const lookup = async (): Promise<string[]> => addresses;
+    const { pool, client } = await startPool(processes, "dns:///x:1", { clock, lookup });
+    await clock.advance(2_000);
+    for (const ip of addresses) processes.failing.set(`${ip}:1`, notReady);
+    addresses = ["10.0.0.3"];
+    const [response] = await Promise.all([client.getTenants({}), clock.advance(1_000)]);
+    expect(response.tenants).toEqual(["10.0.0.3:1"]);
+    await pool[Symbol.asyncDispose]();
+  });
+
+  it("makes one lookup for all the calls that fail within a second", async () => {
+    const [processes, clock] = [new FakeProcesses(), new ManualClock()];
+    const lookup = jest.fn(async () => ["10.0.0.1"]);
+    const { pool, client } = await startPool(processes, "dns:///x:1", { clock, lookup });
+    await clock.advance(2_000);
+    lookup.mockClear();
+    processes.failing.set("10.0.0.1:1", notReady);
+    const calls = Array.from({ length: 20 }, () => client.getTenants({}));
+    await Promise.allSettled([...calls, clock.advance(1_000)]);
+    expect(lookup).toHaveBeenCalledTimes(1);
+    await pool[Symbol.asyncDispose]();
+  });
+
+  it("stays closed even if a call is still retrying", async () => {
+    const [processes, clock] = [new FakeProcesses(), new ManualClock()];
+    processes.failing.set("a:1", notReady);
+    const { pool, client } = await startPool(processes, "a:1", { clock });
+    await Promise.allSettled([client.getTenants({}), pool[Symbol.asyncDispose](), clock.advance(1_000)]);
+    expect(pool.members).toEqual([]);
   });
 
   it("follows DNS changes: adds new processes, keeps existing connections, and closes others", async () => {

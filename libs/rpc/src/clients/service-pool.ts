@@ -84,6 +84,7 @@ export class ServicePool implements Transport, AsyncDisposable {
   #members: readonly Connection[] = [];
   #nextIndex = 0;
   #hasLookupFailed = false;
+  #nextEarlyRefreshMs = -Infinity;
 
   constructor(target: Target, settings: PoolSettings, deps: PoolDeps) {
     this.#target = target;
@@ -113,6 +114,7 @@ export class ServicePool implements Transport, AsyncDisposable {
     const unavailability = new UnavailabilityTracker(this.#deps.clock);
     const tried = new Set<Connection>();
     const call = async () => {
+      if (tried.size > 0 && this.#members.every((member) => tried.has(member))) this.#refreshEarly();
       const leftMs = Math.max(1, endMs - runningMs(this.#deps.clock));
       return unavailability.track(() =>
         this.#next(tried).unary(method, limit.signal, leftMs, header, input, contextValues),
@@ -149,6 +151,21 @@ export class ServicePool implements Transport, AsyncDisposable {
     this.#nextIndex = members.indexOf(member) + 1;
     tried.add(member);
     return member;
+  }
+
+  /**
+   * Looks up the addresses for the next retries of a call that has failed on every known process.
+   * A fast rollout can replace all of them between two regular lookups. The call does not wait for
+   * the result, since DNS may be slow.
+   */
+  #refreshEarly(): void {
+    const { clock } = this.#deps;
+    if (clock.monotonicMs() < this.#nextEarlyRefreshMs || this.#tasks.signal.aborted) return;
+    this.#nextEarlyRefreshMs = Infinity;
+    this.#tasks.spawn("early refresh", async () => {
+      await this.#refresh();
+      this.#nextEarlyRefreshMs = clock.monotonicMs() + QUICK_REFRESH_MS;
+    });
   }
 
   async #refreshUntil(stop: AbortSignal): Promise<void> {

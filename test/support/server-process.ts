@@ -76,6 +76,11 @@ const START_ARGUMENTS = [
 ];
 const START_TIMEOUT_MS = 180_000;
 const STOP_TIMEOUT_MS = 30_000;
+/**
+ * A server that is too slow to stop fails its test, but is killed only after its own timeouts for
+ * queries and for the shutdown. Their errors may tell what it was waiting for.
+ */
+const KILL_AFTER_MS = 45_000;
 const KEPT_LOG_CHARACTERS = 200_000;
 const MAX_START_ATTEMPTS = 3;
 
@@ -175,7 +180,7 @@ export class ServerProcess implements AsyncDisposable {
     const ended = once(this.#child, "close");
     this.#child.kill(signal);
     const timeout = AbortSignal.timeout(STOP_TIMEOUT_MS);
-    timeout.addEventListener("abort", () => this.#child.kill("SIGKILL"), { once: true });
+    using _ = setTimeout(() => this.#child.kill("SIGKILL"), KILL_AFTER_MS);
     await ended;
     if (timeout.aborted) throw new Error(`server did not stop within ${STOP_TIMEOUT_MS} ms\n${this.#logs}`);
   }

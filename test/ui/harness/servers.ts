@@ -10,7 +10,7 @@ import { Shop } from "../../../demo/shop/shop.ts";
 import { ServerProcess } from "../../support/server-process.ts";
 import { temporaryFolder } from "../../support/temporary-folder.ts";
 
-/** The browser's clock is frozen at this time, and the clock of every test server starts here. */
+/** The browser's clock is frozen at this time. By default, a test server's clock starts here. */
 export const NOW_UNIX_MS = Date.parse("2026-03-10T19:00:00Z");
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
@@ -58,7 +58,10 @@ export async function startServer(
 /** Starts a server with the shop's last six hours, and with yesterday's CPU time of checkout. */
 export async function startShopServer(flags: readonly string[] = []): Promise<TestServer> {
   const shop = new Shop(NOW_UNIX_MS);
-  const server = await startServer(flags, { copyOf: await cachedShopData(shop) });
+  // The latest profiles end after `NOW_UNIX_MS`. A server counts them whole until then, and only in
+  // part afterwards, so a page's numbers would change in the middle of an early test.
+  const clockUnixMs = NOW_UNIX_MS + MINUTE_MS;
+  const server = await startServer(flags, { copyOf: await cachedShopData(shop), clockUnixMs });
   // Arrivals are kept only in memory, so the cached data has none. Push the latest profiles now, to
   // give the UI some arrivals to show.
   const latest = shop.profilesBetween(CACHE_END_UNIX_MS, NOW_UNIX_MS);
@@ -96,7 +99,7 @@ async function cachedShopData(shop: Shop): Promise<string> {
   const yesterday = shop
     .profilesBetween(NOW_UNIX_MS - 27.25 * HOUR_MS, NOW_UNIX_MS - 24 * HOUR_MS)
     .filter(({ service, profiler }) => service === "checkout" && profiler === "process_cpu");
-  // Start this server's clock five minutes early. Servers that reuse the data start at
+  // Start this server's clock five minutes early. Servers that reuse the data start near
   // `NOW_UNIX_MS`, and must not find timestamps from their future in it.
   await using server = await startServer([], { clockUnixMs: NOW_UNIX_MS - 5 * MINUTE_MS });
   await pushProfiles(server.url, [...yesterday, ...recent]);

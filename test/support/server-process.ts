@@ -60,7 +60,7 @@ export interface ServerOptions {
    * for benchmarks.
    */
   readonly isTuned?: boolean | undefined;
-  /** The entry point of another build, to run instead of the usual one. */
+  /** The entry point of another build, to run instead of the usual one. `isTuned` overrides it. */
   readonly build?: string | undefined;
   /** Gets the whole log of the process. {@link ServerProcess.logs} keeps only its end. */
   readonly onLog?: (text: string) => void;

@@ -1,3 +1,5 @@
+import { LOOP_SAMPLE_MS } from "@hearth/telemetry";
+
 import type { Dashboard } from "./model.ts";
 import {
   LEADER,
@@ -125,10 +127,12 @@ export const overview: Dashboard = {
       {
         title: "Event loop delay",
         shows: "The 99th percentile of the time that work waits for the main thread of each process.",
-        normal: "It is about 10 ms, which is the resolution of the measurement.",
+        normal: "It is a few milliseconds.",
         action: "The process is short of CPU. Raise its limit, or add replicas.",
         unit: "seconds",
-        queries: { "{{process}}": perProcess(series("nodejs_eventloop_lag_p99_seconds")) },
+        queries: {
+          "{{process}}": `clamp_min(${perProcess(series("nodejs_eventloop_lag_p99_seconds"))} - ${LOOP_SAMPLE_MS / 1000}, 0)`,
+        },
       },
       {
         title: "Lost threads",

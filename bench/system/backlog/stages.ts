@@ -1,3 +1,5 @@
+import { LOOP_SAMPLE_MS } from "@hearth/telemetry";
+
 /**
  * The stages that a push goes through before it is acknowledged. Each entry holds a display name
  * and the unprefixed name of the histogram that times the stage.
@@ -45,7 +47,13 @@ export function stagesOf(exposition: string): { stages: Stage[]; loop: { p99Ms: 
     const p99 = [...byBound].sort(([a], [b]) => a - b).find(([, below]) => below >= 0.99 * count)?.[0] ?? NaN;
     return { name, count, meanMs: (sumOf(`${metric}_sum`) / count) * 1_000, p99Ms: p99 * 1_000 };
   });
-  return { stages, loop: { p99Ms: sumOf(LOOP_P99) * 1_000, maxMs: sumOf(LOOP_MAX) * 1_000 } };
+  return {
+    stages,
+    loop: {
+      p99Ms: sumOf(LOOP_P99) * 1_000 - LOOP_SAMPLE_MS,
+      maxMs: sumOf(LOOP_MAX) * 1_000 - LOOP_SAMPLE_MS,
+    },
+  };
 }
 
 function boundOf(text: string): number {

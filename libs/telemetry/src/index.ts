@@ -6,6 +6,7 @@ export {
   counter,
   gauge,
   histogram,
+  LOOP_SAMPLE_MS,
   MetricRegistry,
   type MetricSelector,
   unprefixed,

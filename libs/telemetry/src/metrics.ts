@@ -119,6 +119,12 @@ export interface MetricSelector {
 const DEFAULT_MAX_TENANTS = 500;
 
 /**
+ * How often the delay of the event loop is sampled. Node includes this interval in each sample.
+ * With prom-client's 10 ms, that timer would take most of an idle server's CPU time.
+ */
+export const LOOP_SAMPLE_MS = 100;
+
+/**
  * The number of characters of output that we render before yielding to the event loop. This
  * corresponds to a few milliseconds of work.
  */
@@ -171,7 +177,7 @@ export class MetricRegistry {
 
   /** Adds prom-client's standard `process_…` and `nodejs_…` metrics. */
   collectProcessMetrics(): void {
-    prom.collectDefaultMetrics({ register: this.#registry });
+    prom.collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: LOOP_SAMPLE_MS });
   }
 
   /** Returns the current sum of the series that each selector matches, or 0 if it matches none. */

@@ -4,6 +4,8 @@ import type { Clock } from "@hearth/runtime";
 import type { RunningThread } from "./thread.ts";
 
 export const CHECK_MS = 250;
+/** While no thread has work, we look this rarely. A stall is then noticed up to this much later. */
+const IDLE_CHECK_MS = 1_000;
 /**
  * Work that waits forever uses no CPU time. So once its caller has aborted it, we go by elapsed
  * time too, and end the thread after this many times the limit.
@@ -54,8 +56,8 @@ export class Watchdog {
   }
 
   async watchUntil(stop: AbortSignal): Promise<never> {
-    for (;;) {
-      await this.#deps.clock.sleep(CHECK_MS, stop);
+    for (let pauseMs = CHECK_MS; ; pauseMs = this.#stalls.size > 0 ? CHECK_MS : IDLE_CHECK_MS) {
+      await this.#deps.clock.sleep(pauseMs, stop);
       const before = this.#stalls;
       this.#stalls = new Map();
       for (const thread of this.#deps.threads.all) this.#check(thread, before.get(thread));

@@ -85,6 +85,8 @@ export interface RaftGroupSettings extends RaftLogSettings {
 export type MemberStatus = "removed" | "unreached" | "unknown";
 
 const TICK_MS = 100;
+/** A leader without peers sends no heartbeats, and needs its ticks only once a node has joined. */
+const LONE_TICK_MS = 1_000;
 const MEMBERS_INTERVAL_MS = 500;
 const MEMBER_STATUS_INTERVAL_MS = 2_000;
 const CHECK_INTERVAL_MS = 5_000;
@@ -327,9 +329,14 @@ export class RaftGroup<Result> implements AsyncDisposable {
       await waitForPeersToBootstrap({ ...this.#deps, client: this.#client }, this.#settings, stop);
     }
     for (;;) {
-      await clock.sleep(TICK_MS, stop);
+      await clock.sleep(this.#isLoneLeader ? LONE_TICK_MS : TICK_MS, stop);
       this.log.tick();
     }
+  }
+
+  get #isLoneLeader(): boolean {
+    const { node } = this.log;
+    return node?.status().role === "leader" && membersOf(node.membership).length === 1;
   }
 
   /**
@@ -338,7 +345,7 @@ export class RaftGroup<Result> implements AsyncDisposable {
    */
   async #maintainMembersUntil(stop: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#deps.clock.sleep(MEMBERS_INTERVAL_MS, stop);
+      await this.#deps.clock.sleep(this.#isLoneLeader ? LONE_TICK_MS : MEMBERS_INTERVAL_MS, stop);
       const { node } = this.log;
       const status = node?.status();
       if (!node || !status) continue;

@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import { heap, type Memory } from "@hearth/columns";
 import { labelValue } from "@hearth/labels";
 import {
-  encodeProfileRows,
+  rowsOfBatch,
   Intervals,
   type ProfileColumns,
   type ProfileRows,
@@ -202,7 +202,7 @@ export class BlockWriter {
     });
     const parts = batches.map(({ columns }) => columns);
     const encoded = batches.map((batch) => batch.encoded);
-    this.#add(head, parts, [section("rows", parts.map(encodeProfileRows)), section("batches", encoded)]);
+    this.#add(head, parts, [section("rows", encoded.map(rowsOfBatch)), section("batches", encoded)]);
   }
 
   /** Appends an already encoded dataset, for a rollup (a downsampled copy of other blocks). */

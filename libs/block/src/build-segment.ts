@@ -7,7 +7,7 @@ import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { BlockMeta } from "./block-meta.ts";
 import { packBlockMeta } from "./codec/packed-meta.ts";
 import { BlockWriter } from "./block-writer.ts";
-import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
+import { decodeTrailer, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
 import { BLOCK_FORMATS } from "./format-versions.ts";
 import { indexedLabelSets, segmentNamesProblem } from "./indexed-labels.ts";
 import { MemoryPartSink } from "./byte-sink.ts";
@@ -79,7 +79,10 @@ export function* buildSegmentInSteps(input: SegmentInput, arena: Arena): Stepwis
   if (writer.datasets.length === 0)
     return { bytes: new Uint8Array(0), meta: new Uint8Array(0), packedMeta: new Uint8Array(0), failures };
   const meta = writer.finish(id);
-  return { bytes: sink.build(), meta: encodeBlockMeta(meta), packedMeta: packBlockMeta(meta), failures };
+  const bytes = sink.build();
+  const { metaOffset } = decodeTrailer(bytes.subarray(-TRAILER_SIZE_BYTES));
+  const encodedMeta = bytes.slice(metaOffset, -TRAILER_SIZE_BYTES);
+  return { bytes, meta: encodedMeta, packedMeta: packBlockMeta(meta), failures };
 }
 
 function addService(

@@ -52,7 +52,7 @@ export interface ArenaSettings {
  *   contents. Any results must be copied out of the arena before it is reset. Never use an arena
  *   for data that outlives the task or is transferred to another thread.
  */
-export class Arena implements Memory {
+export class Arena implements Memory, Disposable {
   readonly #chunkBytes: number;
   readonly #keptBytes: number;
   #chunks: Chunk[] = [];
@@ -94,6 +94,12 @@ export class Arena implements Memory {
     let keptBytes = 0;
     this.#chunks = this.#chunks.filter(({ buffer }) => (keptBytes += buffer.byteLength) <= this.#keptBytes);
     for (const chunk of this.#chunks) chunk.used = 0;
+    this.#current = 0;
+  }
+
+  /** Frees the buffers at once, instead of at the next garbage collection. */
+  [Symbol.dispose](): void {
+    for (const { buffer } of this.#chunks.splice(0)) buffer.transfer(0);
     this.#current = 0;
   }
 

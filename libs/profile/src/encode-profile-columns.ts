@@ -20,6 +20,10 @@ import type { ProfileColumns, ProfileRows, RowColumns, SampleColumns } from "./p
 /** The magic number at the start of the encoding. Its bytes spell "HPC2" in ASCII. */
 const MAGIC = 0x32435048;
 
+/** The lengths of the lists of `rowColumnsOf` and `stackColumnsOf`. */
+const ROW_COLUMN_COUNT = 11;
+const STACK_COLUMN_COUNT = 29;
+
 type Column = Uint8Array | Uint32Array | Int32Array | Float64Array;
 
 const NO_BYTES = new Uint8Array(0);
@@ -34,9 +38,12 @@ export function encodeProfileColumns(columns: ProfileColumns): Uint8Array<ArrayB
   return pack([...rowColumnsOf(columns), ...stackColumnsOf(samples, symbols), ...optionalColumnsOf(rows)]);
 }
 
-/** Like {@link encodeProfileColumns}, but leaves out the samples and symbols. */
-export function encodeProfileRows(columns: ProfileRows): Uint8Array {
-  return pack([...rowColumnsOf(columns), ...optionalColumnsOf(columns.rows)]);
+/** Copies a batch without its samples and symbols. That saves encoding its series again. */
+export function rowsOfBatch(batch: Uint8Array): Uint8Array {
+  const reader = new ColumnReader(batch);
+  const columns: Uint8Array[] = [];
+  while (!reader.isAtEnd) columns.push(reader.bytes());
+  return pack(columns.toSpliced(ROW_COLUMN_COUNT, STACK_COLUMN_COUNT));
 }
 
 function pack(parts: readonly Column[]): Uint8Array<ArrayBuffer> {
@@ -87,7 +94,7 @@ export function decodeProfileColumns(bytes: Uint8Array): ProfileColumns {
 }
 
 /**
- * Decodes and validates the output of {@link encodeProfileRows}.
+ * Decodes and validates the output of {@link rowsOfBatch}.
  *
  * @throws {DataLossError} if the columns are invalid.
  */

@@ -2,7 +2,7 @@ export {
   decodeProfileColumns,
   decodeProfileRows,
   encodeProfileColumns,
-  encodeProfileRows,
+  rowsOfBatch,
 } from "./encode-profile-columns.ts";
 export { profileIdsIn, readColumnsHeader } from "./columns-header.ts";
 export {

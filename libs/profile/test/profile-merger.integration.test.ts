@@ -6,7 +6,7 @@ import {
   decodeProfileColumns,
   decodeProfileRows,
   encodeProfileColumns,
-  encodeProfileRows,
+  rowsOfBatch,
 } from "../src/encode-profile-columns.ts";
 import { joinRows, joinSamples } from "../src/row-merger.ts";
 import { ProfileMerger } from "../src/profile-merger.ts";
@@ -55,7 +55,7 @@ describe("joined batches", () => {
           Array.from(symbols.stacktraces.parent, (_, i) => stackOf(symbols, i)),
         );
         const { series, rows } = joinRows(
-          batches.map((batch) => decodeProfileRows(encodeProfileRows(batch))),
+          batches.map((batch) => decodeProfileRows(rowsOfBatch(encodeProfileColumns(batch)))),
         );
         const merged = ProfileMerger.merge(batches);
         expect({ series, rows }).toEqual({ series: merged.series, rows: merged.rows });

@@ -20,7 +20,7 @@ export const segmentWriterSettings = defineSettings(
       default: 3600,
       min: 0,
       category: "basic",
-      doc: "A writer flushes segments early, which shortens the wait of pushes, as long as it stores fewer segments per hour than this. Each segment is one PUT request. With the filesystem backend, where requests are free, the default is 14400. If -segment-writer.segment-duration is set, the default is at least one upload per duration. 0: never flush early, and never later than -segment-writer.segment-duration.",
+      doc: "A writer flushes segments early, which shortens the wait of pushes, as long as it stores fewer segments per hour than this. Each segment is one PUT request. With the filesystem backend, where requests are free, the default is 12000. If -segment-writer.segment-duration is set, the default is at least one upload per duration. 0: never flush early, and never later than -segment-writer.segment-duration.",
     }),
     maxSegmentBytes: setting.sizeBytes({
       flag: "segment-writer.max-segment-bytes",

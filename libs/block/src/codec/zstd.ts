@@ -1,5 +1,5 @@
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
-import { releaseBytes } from "@hearth/runtime";
+import { releaseBuffer } from "@hearth/runtime";
 
 /** Level 3 is Zstandard's default trade-off between speed and size. */
 const PARAMETERS = { [constants.ZSTD_c_compressionLevel]: 3 };
@@ -39,10 +39,9 @@ function compress(raw: Uint8Array, params: Record<number, number>): Uint8Array {
   const chunkSize = raw.length + (raw.length >>> 8) + 1024;
   const options = { params, pledgedSrcSize: raw.length, chunkSize };
   const frame = zstdCompressSync(raw, options);
-  if (raw.length <= SMALL_INPUT_BYTES) return frame;
-  // V8 would count the whole buffer as used, and collect garbage that much more often.
+  // Node's compressor refers to its buffer until the next full collection, however small it is.
   const copy = new Uint8Array(frame);
-  releaseBytes(new Uint8Array(frame.buffer));
+  releaseBuffer(frame.buffer);
   return copy;
 }
 

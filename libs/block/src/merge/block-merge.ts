@@ -2,7 +2,7 @@ import { Arena, heap, type Memory } from "@hearth/columns";
 import { compileDeletion, type CompiledDeletion, type DataDeletion } from "../deletions/data-deletion.ts";
 import { DataLossError, invariant } from "@hearth/errors";
 import { copyOfRows, type SamplePage } from "@hearth/profile";
-import { mapAhead, releaseBytes, throwIfAborted } from "@hearth/runtime";
+import { mapAhead, releaseBuffer, throwIfAborted } from "@hearth/runtime";
 import { type BlockMeta, type DatasetMeta, isUnmerged, type SectionKind } from "../block-meta.ts";
 import { BlockWriter, type OpenDataset } from "../block-writer.ts";
 import { openSections, type RangeReader, sectionOf } from "../dataset-reader.ts";
@@ -64,6 +64,8 @@ export interface MergeInput<Sink extends ByteSink> {
   readonly maxFormatVersion?: number;
   /** The job's fencing token. Without it, outputs record no lineage (their original segments). */
   readonly token?: number;
+  /** Awaited before each source dataset is added, and before each output dataset is encoded. */
+  readonly yieldIfDue?: () => Promise<void>;
   /** The number of values after which a page of samples ends. Only tests change it. */
   readonly pageValues?: number;
 }
@@ -114,7 +116,7 @@ interface WrittenOutput<Sink extends ByteSink> {
 }
 
 /** Holds the state of a merge while it runs. See `mergeBlocks` for the public entry point. */
-export class BlockMerge<Sink extends ByteSink> {
+export class BlockMerge<Sink extends ByteSink> implements Disposable {
   readonly #plan: MergePlan;
   readonly #openSink: (tenant: string) => Sink;
   /**
@@ -133,6 +135,7 @@ export class BlockMerge<Sink extends ByteSink> {
   readonly #scratch = new Arena();
   readonly #pageValues: number;
   readonly #signal: AbortSignal;
+  readonly #yieldIfDue: MergeInput<Sink>["yieldIfDue"];
   readonly #readers: ReadonlyMap<string, SourceReader>;
   readonly #reads: SourceDatasetReads;
   /**
@@ -167,6 +170,7 @@ export class BlockMerge<Sink extends ByteSink> {
     this.#plan = plan;
     this.#openSink = openSink;
     this.#signal = signal;
+    this.#yieldIfDue = input.yieldIfDue;
     this.#pageValues = input.pageValues ?? PAGE_VALUES;
     const prefetchedBytes = PREFETCHED_SAMPLE_BYTES / (isShortLived(plan.kind) ? maxReads : sources.length);
     this.#readers = new Map(
@@ -190,6 +194,12 @@ export class BlockMerge<Sink extends ByteSink> {
     // can't know that number in advance, since a tenant gets no block if all of its rows were
     // deleted.
     return this.#result(written.map((output) => this.#finish(output, written.length)));
+  }
+
+  /** Frees the merge's memory. The outputs hold no references into it. */
+  [Symbol.dispose](): void {
+    for (const arena of [this.#arena, this.#sourceArena, this.#pageArena, this.#scratch])
+      arena[Symbol.dispose]();
   }
 
   /** The metastore's index lacks a block's lineage, so we read it from the block's object. */
@@ -268,11 +278,12 @@ export class BlockMerge<Sink extends ByteSink> {
       await merge.add(chunk, deleted);
       this.#countDeleted(planned.dataset.tenant, deleted?.count ?? 0);
     }
-    if (this.#batchBytes) releaseBytes(this.#batchBytes);
+    if (this.#batchBytes) releaseBuffer(this.#batchBytes.buffer);
     this.#batchBytes = undefined;
   }
 
   async #finishDataset(merge: DatasetMerge): Promise<void> {
+    await this.#yieldIfDue?.();
     const writtenRows = await merge.finish();
     this.#rowsIn += merge.keptRows + merge.duplicateRows;
     this.#duplicateRows += merge.duplicateRows;
@@ -295,6 +306,7 @@ export class BlockMerge<Sink extends ByteSink> {
     const { block, dataset } = planned;
     throwIfAborted(this.#signal);
     const read = await this.#reads.next();
+    await this.#yieldIfDue?.();
     if (this.#faults.has(block)) return undefined;
     try {
       if (read.type === "failed") throw read.error;

@@ -35,7 +35,8 @@ export async function mergeBlocks<Sink extends ByteSink>(
   );
   const stop = new AbortController();
   try {
-    return await new BlockMerge(plan, input, AbortSignal.any([signal, stop.signal])).run();
+    using merge = new BlockMerge(plan, input, AbortSignal.any([signal, stop.signal]));
+    return await merge.run();
   } finally {
     // Cancel any read-ahead that is still in flight.
     stop.abort();

@@ -66,6 +66,11 @@ export class MergeMemory {
     return FIXED_BYTES + this.#wholeBlockBytes + Math.ceil(this.#largestServiceBytes);
   }
 
+  /** The part of {@link bytes} for the largest service, which also makes the longest step. */
+  get largestServiceBytes(): number {
+    return this.#largestServiceBytes;
+  }
+
   add(source: SourceCounts): this {
     if (isReadWhole(source)) this.#wholeBlockBytes += source.sizeBytes;
     const shares = source.kind.type === "segment" ? SEGMENT_SHARES : WHOLE_SHARES;

@@ -30,10 +30,10 @@ it("keeps the default sizes without a limit, and derives the threads from the pr
 });
 
 it.each([
-  [[], 14_400],
+  [[], 12_000],
   [["-storage.backend=s3", "-storage.s3.bucket-name=b"], 3600],
   [["-storage.backend=s3", "-storage.s3.bucket-name=b", "-segment-writer.segment-duration=500ms"], 7200],
-  [["-segment-writer.segment-duration=2s"], 14_400],
+  [["-segment-writer.segment-duration=2s"], 12_000],
   [["-segment-writer.uploads-per-hour=7200"], 7200],
 ])("with %j, lets a writer store %i segments per hour", (argv, count) => {
   expect(budgetOf(Infinity, 2, ...argv).settings.segmentWriter.uploadsPerHour).toBe(count);

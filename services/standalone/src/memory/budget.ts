@@ -130,8 +130,8 @@ const MIN_JOB_BYTES = 96 * MIB;
 /** A compaction thread needs more than others, or the blocks of busy services would stay small. */
 const MEMORY_PER_JOB_BYTES = 288 * MIB;
 
-/** Uploads to a local directory are free, so segments may be flushed twice as often there. */
-const LOCAL_UPLOADS_PER_HOUR = 14_400;
+/** Uploads to a local directory are free, so segments may be flushed more often there. */
+const LOCAL_UPLOADS_PER_HOUR = 12_000;
 
 /**
  * Queries size their tables for this fraction of the memory for data, for all query threads

@@ -20,7 +20,7 @@ import {
 import { labelValue, reduceSessionId, sortLabels, type Labels } from "@hearth/labels";
 import { senderOfProfile, type Sender } from "@hearth/labels/senders";
 import { SCRAPE_ID_PREFIX, STAMPS_END, type ProfileHeader, type TypeAndUnit } from "@hearth/profile";
-import { scaledLimit, releaseBytes } from "@hearth/runtime";
+import { scaledLimit, releaseBuffer } from "@hearth/runtime";
 import { askForMemory, expectWork, maxWorkBytes } from "@hearth/worker-pool";
 
 import { labelsToStore, type MeteringDecision, type SeriesEvaluator } from "../metering/usage-groups.ts";
@@ -106,7 +106,7 @@ export function preparePprof(
   } catch (error) {
     return { type: "rejected", ...profileRejection(error), decompressedSizeBytes, metering };
   } finally {
-    if (payload !== input.body) releaseBytes(payload);
+    if (payload !== input.body) releaseBuffer(payload.buffer);
   }
 }
 

@@ -14,6 +14,7 @@ import { inProcessTransport } from "@hearth/rpc";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
+import { Threads } from "@hearth/worker-pool";
 import { bench, group } from "mitata";
 
 import { planFlush } from "../../services/segment-writer/src/flush/plan-flush.ts";
@@ -77,6 +78,7 @@ function request(columns: Uint8Array) {
 function startWriter(): Client<typeof SegmentWriterRpc> {
   const settings = { ...defaultsOf(segmentWriterSettings), segmentDurationMs: 1 };
   const service = new SegmentWriterService(settings, {
+    threads: new Threads({ role: "ingest", maxThreads: settings.buildThreads || 1 }),
     objectStore: new MemoryObjectStore({ clock: systemClock }),
     index: { addBlocks: async () => create(AddBlocksResponseSchema) },
     clock: systemClock,

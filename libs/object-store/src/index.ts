@@ -63,6 +63,9 @@ export { bucketLocation, openObjectStore } from "./open-object-store.ts";
 export { StorageError } from "./remote/bucket-client.ts";
 export {
   openBucketHandle,
+  openThreadBucket,
+  type SharedBucket,
+  THREAD_BUCKET,
   shareBucket,
   type BucketHandle,
   type BucketReader,

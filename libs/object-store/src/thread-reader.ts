@@ -5,6 +5,7 @@
  * the worker thread without copying.
  */
 import { MessageChannel, type MessagePort } from "node:worker_threads";
+import { invariant } from "@hearth/errors";
 import { systemClock, systemRandom, throwIfAborted, TimeSlicer, untilAborted } from "@hearth/runtime";
 import { decodeFailure, encodeFailure, type Failure, reportProgress } from "@hearth/worker-pool";
 
@@ -24,7 +25,15 @@ export type BucketSource = { readonly dir: string } | { readonly store: BucketRe
  * A handle that gives a worker thread access to the bucket. The handle can be sent with
  * `postMessage`.
  */
-export type BucketHandle = { readonly dir: string } | { readonly port: MessagePort };
+export type BucketHandle =
+  | { readonly dir: string }
+  | { readonly port: MessagePort }
+  | { readonly isThreadBucket: true };
+
+/** Stands for the bucket that a task's thread has opened with {@link openThreadBucket}. */
+export const THREAD_BUCKET: BucketHandle = { isThreadBucket: true };
+
+let threadBucket: BucketReader | undefined;
 
 export interface SharedBucket extends Disposable {
   readonly handle: BucketHandle;
@@ -58,6 +67,10 @@ export function shareBucket(source: BucketSource): SharedBucket {
  * thread is not ended as stalled.
  */
 export function openBucketHandle(handle: BucketHandle): BucketReader {
+  if ("isThreadBucket" in handle) {
+    invariant(threadBucket, "the thread has opened a bucket");
+    return threadBucket;
+  }
   const reader =
     "port" in handle
       ? new PortReader(handle.port)
@@ -67,6 +80,14 @@ export function openBucketHandle(handle: BucketHandle): BucketReader {
     getRange: (key, range, signal) => reader.getRange(key, range, signal).then(countedAsProgress),
     list: (prefix, options, signal) => reader.list(prefix, options, signal),
   };
+}
+
+/**
+ * Opens a bucket for the lifetime of this thread. Tasks can then use it too, which lets them run
+ * again after a failure: a handle of their own could be sent only once.
+ */
+export function openThreadBucket(handle: BucketHandle): BucketReader {
+  return (threadBucket = openBucketHandle(handle));
 }
 
 function countedAsProgress(bytes: Uint8Array): Uint8Array {

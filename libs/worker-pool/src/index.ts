@@ -1,5 +1,12 @@
 export { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
-export { FairShareLimiter, type InputOf, type OutputOf, type PoolTask, WorkerPool } from "./worker-pool.ts";
+export {
+  FairShareLimiter,
+  type InputOf,
+  type OutputOf,
+  type PoolTask,
+  WorkerPool,
+  type WorkerPoolSettings,
+} from "./worker-pool.ts";
 export { expectWork, MainThread, maxWorkBytes } from "./main-thread.ts";
 export { beginWork, reportProgress } from "./progress.ts";
 export { type RunningThread, RunningThreads } from "./thread.ts";
@@ -8,8 +15,15 @@ export { StatefulThreads, type ThreadSetup } from "./stateful-threads.ts";
 export type { ModuleTask, TaskModule } from "./task-module.ts";
 export { IDLE_TIMEOUT_MS, type TaskThreads, type ThreadCall, Threads } from "./threads.ts";
 export { Watchdog } from "./watchdog.ts";
-export { runPoolTask, type TaskCall, transferring, workerTask, type WorkerTask } from "./worker-task.ts";
-export { lowerThreadPriority } from "./low-priority.ts";
+export {
+  loadTasks,
+  runPoolTask,
+  type TaskCall,
+  type TaskContext,
+  transferring,
+  workerTask,
+  type WorkerTask,
+} from "./worker-task.ts";
 export { MemoryLimiter, splitUsage } from "./memory/memory-limiter.ts";
 export {
   type MemoryNeed,
@@ -21,6 +35,7 @@ export {
 } from "./memory/memory-pool.ts";
 export {
   collectWhenGrown,
+  noteGarbage,
   processMemory,
   sizeThreadHeaps,
   type ThreadHeap,

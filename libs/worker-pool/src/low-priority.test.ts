@@ -19,11 +19,11 @@ describe("lowerThreadPriority", () => {
     expect(getPriority()).toBe(before);
   });
 
-  it("is applied to every thread of a pool", async () => {
-    await using threads = new Threads({ role: "ingest", maxThreads: 1, idleTimeoutMs: 1000 });
+  it.each([0, 10])("is applied to every thread of a pool with the niceness %d", async (niceness) => {
+    await using threads = new Threads({ role: "ingest", maxThreads: 1, niceness });
     const entry = new URL("../test/priority-worker.ts", import.meta.url);
     await using pool = new WorkerPool<typeof tasks>({ entry, maxQueued: 1 }, threads);
-    const want = platform() === "linux" ? Math.max(5, getPriority()) : getPriority();
+    const want = platform() === "linux" ? Math.max(5, niceness, getPriority()) : getPriority();
     expect(await pool.run("niceness", [0, 0], [], signal)).toEqual([want, want]);
   });
 });

@@ -30,6 +30,8 @@ export interface ThreadsSettings extends Pick<ThreadOptions, "role"> {
    * Starting a thread again takes 35 ms, plus the time to load its code.
    */
   readonly idleTimeoutMs?: number;
+  /** The threads' nice value on Linux. Values below 5 count as 5. */
+  readonly niceness?: number;
   /** The pool in which tasks reserve their memory. */
   readonly memory?: MemoryPool | undefined;
 }
@@ -46,6 +48,8 @@ export interface ThreadCall extends TaskCall, ScheduledTask {
   /** Whether to terminate the task's thread if the signal is aborted while the task is running. */
   readonly endsWhenAborted: boolean;
   readonly need?: MemoryNeed | undefined;
+  /** How long the task's thread is kept afterward, if that differs from the threads' setting. */
+  readonly idleTimeoutMs?: number | undefined;
   /** The same task in steps, if it may run on the main thread while it is small. */
   readonly steps?: Stepwise<unknown> | undefined;
 }
@@ -72,7 +76,8 @@ export class Threads implements TaskThreads, AsyncDisposable {
   readonly #settings: ThreadsSettings;
   readonly #schedule: ThreadSchedule<Task>;
   readonly #mainThread = new MainThread(systemClock);
-  readonly #threads = new Set<Thread>();
+  /** The running threads, the oldest first, and until when their past tasks want them kept. */
+  readonly #threads = new Map<Thread, number>();
   /** The threads without a task, and when each got idle. */
   readonly #idle = new Map<Thread, number>();
   /**
@@ -133,7 +138,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
     for (const { outcome } of this.#schedule.clear()) {
       outcome.reject(new UnavailableError("worker threads are shut down"));
     }
-    await Promise.all(Array.from(this.#threads, (thread) => thread.end()));
+    await Promise.all(Array.from(this.#threads.keys(), (thread) => thread.end()));
   }
 
   #enqueue(call: ThreadCall, reservation?: Reservation): Promise<unknown> {
@@ -194,7 +199,7 @@ export class Threads implements TaskThreads, AsyncDisposable {
   }
 
   async #callThread(task: Task): Promise<unknown> {
-    const { transfer, signal, endsWhenAborted, need, ...call } = task.call;
+    const { transfer, signal, endsWhenAborted, need, idleTimeoutMs, ...call } = task.call;
     using unqueued = need && !task.reservation ? this.#settings.memory?.reserveAtOnce(need) : undefined;
     const reservation = task.reservation ?? unqueued;
     const thread = this.#idleByAge().at(0) ?? this.#startThread();
@@ -205,49 +210,59 @@ export class Threads implements TaskThreads, AsyncDisposable {
       return await thread.call(call, { fairnessKey: call.fairnessKey, transfer, signal, reservation });
     } finally {
       signal.removeEventListener("abort", end);
-      if (this.#threads.has(thread)) this.#idle.set(thread, systemClock.monotonicMs());
-      if (!this.#isSweeping) void this.#endIdleThreads();
+      this.#release(thread, idleTimeoutMs ?? this.#settings.idleTimeoutMs ?? IDLE_TIMEOUT_MS);
     }
+  }
+
+  #release(thread: Thread, idleTimeoutMs: number): void {
+    const keptUntilMs = this.#threads.get(thread);
+    if (keptUntilMs === undefined) return;
+    const nowMs = systemClock.monotonicMs();
+    this.#threads.set(thread, Math.max(keptUntilMs, nowMs + idleTimeoutMs));
+    this.#idle.set(thread, nowMs);
+    if (!this.#isSweeping) void this.#endIdleThreads();
   }
 
   /**
    * Lists the idle threads, the oldest first. That one has compiled the most code, so it gets the
-   * next task, and is ended last. Otherwise, every burst would replace it with a cold one.
+   * next task, and so stays longest. Otherwise, every burst would replace it with a cold one.
    */
   #idleByAge(): Thread[] {
-    return [...this.#threads].filter((thread) => this.#idle.has(thread));
+    return [...this.#threads.keys()].filter((thread) => this.#idle.has(thread));
   }
 
   #startThread(): Thread {
     const thread: Thread = new Thread({
       role: this.#settings.role,
       entry: new URL("./pool-worker.ts", import.meta.url),
+      workerData: { niceness: this.#settings.niceness ?? 0 },
       onEnd: () => {
         this.#threads.delete(thread);
         this.#idle.delete(thread);
       },
     });
-    this.#threads.add(thread);
+    this.#threads.set(thread, -Infinity);
     return thread;
   }
 
   async #endIdleThreads(): Promise<void> {
     this.#isSweeping = true;
     while (this.#idle.size > 0) {
-      const thread = this.#idleByAge().at(-1)!;
-      const sinceMs = this.#idle.get(thread)!;
-      const leftMs = sinceMs + this.#idleTimeoutMs - systemClock.monotonicMs();
+      const thread = this.#idleByAge().reduce((a, b) => (this.#endMsOf(a) < this.#endMsOf(b) ? a : b));
+      const leftMs = this.#endMsOf(thread) - systemClock.monotonicMs();
       if (leftMs > 0) await sleepInBackground(Math.min(leftMs, SWEEP_MS));
       else void thread.end();
     }
     this.#isSweeping = false;
   }
 
-  /** How long the thread that started last may be idle before it is ended. */
-  get #idleTimeoutMs(): number {
-    const { idleTimeoutMs = IDLE_TIMEOUT_MS } = this.#settings;
-    const isSpare = this.count > this.maxThreads;
-    return isSpare && this.#isMemoryScarce ? Math.min(idleTimeoutMs, SWEEP_MS) : idleTimeoutMs;
+  /** Returns when an idle thread is to be ended. The spare one is the one that started last. */
+  #endMsOf(thread: Thread): number {
+    const keptUntilMs = this.#threads.get(thread)!;
+    const isSpare = this.count > this.maxThreads && thread === this.#idleByAge().at(-1);
+    return isSpare && this.#isMemoryScarce
+      ? Math.min(keptUntilMs, this.#idle.get(thread)! + SWEEP_MS)
+      : keptUntilMs;
   }
 
   get #isMemoryScarce(): boolean {

@@ -27,6 +27,8 @@ export interface WorkerPoolSettings<Tasks = unknown> {
    * the task finish.
    */
   readonly endsAbandonedTasks?: boolean;
+  /** How long a thread is kept after one of these tasks, instead of the time that its set has. */
+  readonly idleTimeoutMs?: number;
   /**
    * Predicts the memory of a task, which is reserved before it starts.
    *
@@ -116,6 +118,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
       name,
       fairnessKey,
       input,
+      idleTimeoutMs: this.#settings.idleTimeoutMs,
       steps: this.#settings.inSteps?.[name]?.(input),
     };
     const task = this.#threads.call({ ...call, transfer, signal, isUrgent, endsWhenAborted, need });

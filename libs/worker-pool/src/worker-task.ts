@@ -12,7 +12,18 @@ import { measureOwnMemory } from "./memory/thread-memory.ts";
 import { beginWork, reportProgress, whileLoading } from "./progress.ts";
 
 /** A function that {@link WorkerPool.run} can call in a worker. */
-export type WorkerTask<I, O> = (input: I) => O | Transferring<O> | Promise<O | Transferring<O>>;
+export type WorkerTask<I, O> = (
+  input: I,
+  context: TaskContext,
+) => O | Transferring<O> | Promise<O | Transferring<O>>;
+
+/** A long task needs these to run in a thread that has other work too, and that it must not end. */
+export interface TaskContext {
+  /** Aborts when the caller does. */
+  readonly signal: AbortSignal;
+  /** Await this before each step. */
+  readonly yieldIfDue: () => Promise<void>;
+}
 
 /**
  * Wraps a task's result and lists the buffers that should be transferred to the main thread instead
@@ -64,14 +75,18 @@ const tasksByPath = new Map<string, Tasks>();
  * Runs a pool's task in this thread. A thread of `StatefulThreads` can use it to stand in for
  * `Threads`, if its handler returns the result as it is.
  */
-export async function runPoolTask({ entryPath, name, input, fairnessKey }: TaskCall): Promise<unknown> {
+export async function runPoolTask(
+  { entryPath, name, input, fairnessKey }: TaskCall,
+  context: TaskContext,
+): Promise<unknown> {
   const tasks = tasksByPath.get(entryPath) ?? (await loadTasks(entryPath));
   beginWork(fairnessKey);
   reportProgress(bytesIn(input));
-  return await tasks[name]!(input);
+  return await tasks[name]!(input, context);
 }
 
-async function loadTasks(entryPath: string): Promise<Tasks> {
+/** Loads a file of tasks. The thread cannot be ended meanwhile. */
+export async function loadTasks(entryPath: string): Promise<Tasks> {
   try {
     const tasks = (await whileLoading(() => import(pathToFileURL(entryPath).href))) as Tasks;
     tasksByPath.set(entryPath, tasks);

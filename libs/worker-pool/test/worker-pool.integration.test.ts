@@ -103,6 +103,17 @@ describe("WorkerPool", () => {
     expect([await result, brief.count]).toEqual([2, 0]);
   });
 
+  it("keeps a thread for as long as any of its tasks asks for", async () => {
+    using running = new RunningThreads();
+    await using two = new Threads({ role: "test", maxThreads: 2 });
+    const usual = new WorkerPool<typeof tasks>({ entry, maxQueued: 2 }, two);
+    const brief = new WorkerPool<typeof tasks>({ entry, maxQueued: 2, idleTimeoutMs: 1 }, two);
+    const oldest = await usual.run("whoRuns", undefined, [], signal);
+    const results = ["blue", "red"].map((key) => brief.run("double", 1, [], signal, key));
+    await Promise.all([...results, once(running.all[1]!.worker, "exit")]);
+    expect([two.count, await usual.run("whoRuns", undefined, [], signal)]).toEqual([1, oldest]);
+  });
+
   it("transfers buffers in both directions", async () => {
     const bytes = new Uint8Array(1 << 20).fill(7);
     bytes[0] = 1;

@@ -56,6 +56,6 @@ export const compactionWorkerSettings = defineSettings("Compaction worker", {
     default: 10,
     min: 0,
     max: 19,
-    doc: "Niceness of the merge threads, as with nice(1); higher values give them a lower priority. Values below 5 count as 5. Linux only.",
+    doc: "Niceness of the threads for large merges and for debug files, as with nice(1); higher values give them a lower priority. Values below 5 count as 5. Linux only.",
   }),
 });

@@ -3,17 +3,16 @@ import { hostname, tmpdir } from "node:os";
 import type { BucketSource, ObjectStore } from "@hearth/object-store";
 import { type Clock, type Random, RateLimit, UlidFactory } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import type { MemoryPool } from "@hearth/worker-pool";
 
 import { CompactionWorker, type JobSource } from "./compaction-worker.ts";
 import type { CompactionWorkerSettings } from "./config.ts";
 import { TempFolder } from "./merge/temp-folder.ts";
-import { ThreadMerger } from "./merge/thread-merger.ts";
+import { ThreadMerger, type ThreadMergerDeps } from "./merge/thread-merger.ts";
 import { compactionWorkerMetrics } from "./metrics.ts";
 import { JobRunner } from "./run/job-runner.ts";
 import { OutputStore } from "./run/run-compaction.ts";
 
-export interface CompactionWorkerServiceDeps {
+export interface CompactionWorkerServiceDeps extends Pick<ThreadMergerDeps, "threads" | "queryThreads"> {
   /**
    * The bucket that holds the blocks. The caller is responsible for opening and closing the store.
    */
@@ -29,7 +28,6 @@ export interface CompactionWorkerServiceDeps {
    * Whether the process also runs other services. If so, compaction lets them start first.
    */
   readonly isShared: boolean;
-  readonly memory?: MemoryPool | undefined;
   /** Called when the worker cannot continue. */
   readonly onFatal: (problem: string) => void;
 }
@@ -54,8 +52,8 @@ export class CompactionWorkerService implements AsyncDisposable {
     this.#logger = deps.logger;
     this.#files = new TempFolder(settings.tempDir || tmpdir(), deps);
     this.#merger = new ThreadMerger(
-      { ...settings, maxThreads: maxJobs, bucket: deps.bucket, memory: deps.memory },
-      this.#files,
+      { ...settings, maxJobs, bucket: deps.bucket },
+      { ...deps, files: this.#files },
     );
     const writeLimit = new RateLimit(settings.maxBytesPerSecond || Infinity, deps.clock);
     const outputs = new OutputStore({ ...deps, writeLimit });

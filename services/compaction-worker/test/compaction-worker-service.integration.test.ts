@@ -13,6 +13,7 @@ import { systemClock, systemRandom, UlidFactory } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { buildProfileColumns } from "@hearth/testing";
+import { Threads } from "@hearth/worker-pool";
 
 import { CompactionWorkerService, compactionWorkerSettings } from "../src/index.ts";
 import { FakeMetastore } from "./support/fake-metastore.ts";
@@ -52,6 +53,7 @@ describe("CompactionWorkerService", () => {
     const defaults = defaultsOf(compactionWorkerSettings);
     const settings = { ...defaults, startDelayMs: 0, jobConcurrency: 1, tempDir: folder };
     const service = new CompactionWorkerService(settings, {
+      threads: new Threads({ role: "compaction", maxThreads: 1 }),
       ...deps,
       objectStore: store,
       bucket: { store },

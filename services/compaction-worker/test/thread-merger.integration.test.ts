@@ -2,7 +2,7 @@ import { mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
+import { afterAll, afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import {
   buildSegment,
   decodeBlockMeta,
@@ -12,15 +12,17 @@ import {
   kindOfLevel,
 } from "@hearth/block";
 import { readBlockMeta } from "@hearth/block/testing";
+import { StalledError } from "@hearth/errors";
 import { blockObjectKey, FilesystemObjectStore } from "@hearth/object-store";
 import { encodeProfileColumns } from "@hearth/profile";
 import { seededRandom, systemClock, UlidFactory } from "@hearth/runtime";
-import { buildProfileColumns } from "@hearth/testing";
+import { buildProfileColumns, ManualClock } from "@hearth/testing";
+import { Threads } from "@hearth/worker-pool";
 
 import type { CompactionJob } from "../src/jobs/job.ts";
 import type { Merged, MergedOutput } from "../src/merge/merger.ts";
 import { TempFolder } from "../src/merge/temp-folder.ts";
-import { ThreadMerger } from "../src/merge/thread-merger.ts";
+import { FAILURE_PAUSE_MS, SMALL_JOB_BYTES, ThreadMerger } from "../src/merge/thread-merger.ts";
 import { compaction } from "./support/jobs.ts";
 
 const { signal } = new AbortController();
@@ -30,23 +32,19 @@ describe("ThreadMerger", () => {
   const ulids = new UlidFactory(deps);
   let folder: string;
   let store: FilesystemObjectStore;
+  const threads = new Threads({ role: "compaction", maxThreads: 1 });
 
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), "hearth-merger-test-"));
     store = new FilesystemObjectStore({ dir: folder }, deps);
     await store.start(signal);
   });
+  afterAll(() => threads[Symbol.asyncDispose]());
   afterEach(() => rm(folder, { recursive: true }));
 
-  function merger(maxBytesPerSecond: number): ThreadMerger {
-    const settings = {
-      maxThreads: 1,
-      bucket: { dir: folder },
-      maxBytesPerSecond,
-      jobMemoryBytes: 2 ** 29,
-      niceness: 10,
-    };
-    return new ThreadMerger(settings, new TempFolder(folder, deps));
+  function merger(maxBytesPerSecond: number, more = {}): ThreadMerger {
+    const settings = { maxJobs: 1, bucket: { dir: folder }, maxBytesPerSecond, jobMemoryBytes: 2 ** 29 };
+    return new ThreadMerger(settings, { ...deps, files: new TempFolder(folder, deps), threads, ...more });
   }
 
   /** Creates a job with two segments of one row each. */
@@ -131,6 +129,82 @@ describe("ThreadMerger", () => {
     // Not even root can read a link to itself.
     await symlink("block.bin", join(folder, key));
     expect(await faults()).toEqual(["unreadable"]);
+  });
+
+  describe("beside query threads", () => {
+    const merged = { type: "faults", faults: [] };
+
+    /** Both sets of threads only note their calls. `inQueryThread` stands for the task there. */
+    function setUp(inQueryThread = async (): Promise<unknown> => merged) {
+      const clock = new ManualClock();
+      const places: string[] = [];
+      const noting = (place: string, run: () => Promise<unknown>) => ({
+        maxThreads: 2,
+        call: () => (places.push(place), run()),
+      });
+      const merging = merger(0, {
+        clock,
+        threads: noting("own", async () => merged),
+        queryThreads: noting("query", inQueryThread),
+      });
+      const run = (one: CompactionJob, stop = signal) => merging.merge(one, async (result) => result, stop);
+      return { clock, places, merging, run };
+    }
+
+    it.each([
+      { name: "a small job", place: "query" },
+      { name: "a job that reads much", block: { sizeBytes: SMALL_JOB_BYTES }, place: "own" },
+      { name: "a job with a large service", dataset: { rowCount: 100_000 }, place: "own" },
+      { name: "a rollup", more: { period: rollupPeriodOf(kindOfLevel(8), 0) }, place: "own" },
+    ])("runs $name in a $place thread", async ({ block, dataset, more, place }) => {
+      const { places, run } = setUp();
+      const small = await job();
+      const sources = small.sources.map((source) => ({
+        ...source,
+        ...block,
+        datasets: source.datasets.map((each) => ({ ...each, ...dataset })),
+      }));
+      await run({ ...small, sources, ...more });
+      expect(places).toEqual([place]);
+    });
+
+    it("verifies small blocks in a query thread", async () => {
+      const { places, merging } = setUp();
+      await merging.verify((await job()).sources, signal);
+      expect(places).toEqual(["query"]);
+    });
+
+    it("gives the query threads one job at a time", async () => {
+      const first = Promise.withResolvers<unknown>();
+      const { places, run } = setUp(() => first.promise);
+      const small = await job();
+      const running = run(small);
+      await run(small);
+      first.resolve(merged);
+      await running;
+      await run(small);
+      expect(places).toEqual(["query", "own", "query"]);
+    });
+
+    it("repeats a job that has failed there, and stays away for a while", async () => {
+      const { clock, places, run } = setUp(() => Promise.reject(new StalledError(5000)));
+      const small = await job();
+      expect(await run(small)).toBe(merged);
+      await clock.advance(FAILURE_PAUSE_MS - 1);
+      await run(small);
+      await clock.advance(1);
+      await run(small);
+      expect(places).toEqual(["query", "own", "own", "query", "own"]);
+    });
+
+    it("does not repeat a job that was canceled there", async () => {
+      const { places, run } = setUp(() => new Promise(() => {}));
+      const stop = new AbortController();
+      const running = run(await job(), stop.signal);
+      stop.abort(new Error("the lease is lost"));
+      await expect(running).rejects.toThrow("the lease is lost");
+      expect(places).toEqual(["query"]);
+    });
   });
 
   it("stops when the signal aborts", async () => {

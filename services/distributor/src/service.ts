@@ -4,7 +4,7 @@ import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import { incomingRequestKey } from "@hearth/server";
 import { noopLogger, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import { tenantOfPush } from "@hearth/tenancy";
-import { type MemoryPool, Threads } from "@hearth/worker-pool";
+import type { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 import { ArrivalRecorder, reportOf } from "./arrivals/arrival-recorder.ts";
 import type { ArrivalReport } from "./arrivals/report.ts";
@@ -27,12 +27,11 @@ export interface DistributorServiceDeps extends Omit<
   DistributorDeps,
   "preparer" | "sender" | "aggregator" | "metrics"
 > {
-  readonly memory?: MemoryPool | undefined;
   readonly router: Router;
   readonly registry: MetricRegistry;
   readonly logger?: Logger;
-  /** The worker threads that prepare profiles. By default, the distributor starts its own. */
-  readonly threads?: Threads;
+  /** The worker threads that prepare profiles. */
+  readonly threads: Threads;
 }
 
 /** If more tasks wait for a worker thread, pushes are rejected and clients retry. */
@@ -49,7 +48,6 @@ export class DistributorService implements AsyncDisposable {
    */
   readonly arrivals: ArrivalRecorder;
   readonly #deps: DistributorServiceDeps;
-  readonly #ownThreads: Threads | undefined;
   readonly #preparer: PoolPreparer;
   readonly #sender: BatchSender;
   readonly #aggregator: Aggregator;
@@ -64,15 +62,7 @@ export class DistributorService implements AsyncDisposable {
     this.#deps = deps;
     const { clock, limits, random, router, logger = noopLogger } = deps;
     const metrics = distributorMetrics(deps.registry);
-    const threads =
-      deps.threads ??
-      (this.#ownThreads = new Threads({
-        role: "ingest",
-        maxThreads: settings.workerThreads || 1,
-        reservesLastThread: true,
-        memory: deps.memory,
-      }));
-    const preparer = new PoolPreparer({ maxQueued: MAX_QUEUED_TASKS }, threads);
+    const preparer = new PoolPreparer({ maxQueued: MAX_QUEUED_TASKS }, deps.threads);
     const sender = new BatchSender({ router, clock, logger, metrics, timeLimitMs: settings.pushTimeoutMs });
     const aggregator = new Aggregator({ preparer, sender, clock, logger, metrics });
     const parts = { preparer, sender, aggregator, limits, clock, random, metrics };
@@ -138,6 +128,5 @@ export class DistributorService implements AsyncDisposable {
     await this.#preparer[Symbol.asyncDispose]();
     await this.#sender[Symbol.asyncDispose]();
     await this.#mirror?.[Symbol.asyncDispose]();
-    await this.#ownThreads?.[Symbol.asyncDispose]();
   }
 }

@@ -10,6 +10,7 @@ import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import type { FastifyInstance, LightMyRequestResponse } from "fastify";
 import { ManualClock } from "@hearth/testing";
+import { Threads } from "@hearth/worker-pool";
 
 import { DistributorService, distributorSettings } from "../src/index.ts";
 import { testApp, appForTenant } from "./support/app.ts";
@@ -127,8 +128,9 @@ describe("the distributor with an artificial delay", () => {
   const start = (): { service: DistributorService; clock: ManualClock } => {
     const clock = new ManualClock(NOW_MS);
     const service = new DistributorService(
-      { ...defaultsOf(distributorSettings), ...settings, workerThreads: 1, maxGroupWaitMs: 0 },
+      { ...defaultsOf(distributorSettings), ...settings, maxGroupWaitMs: 0 },
       {
+        threads: new Threads({ role: "ingest", maxThreads: 1 }),
         uploadedTotals: totalsInMemory(),
         router: fakeRouter([new FakeWriter()]),
         limits: fixedLimits({ ...defaultTenantLimits, ...limits }),

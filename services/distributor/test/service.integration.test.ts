@@ -28,8 +28,9 @@ describe("DistributorService", () => {
   beforeEach(() => {
     writer = new FakeWriter();
     service = new DistributorService(
-      { ...defaultsOf(distributorSettings), workerThreads: 1, maxGroupWaitMs: 0, pushTimeoutMs: 60_000 },
+      { ...defaultsOf(distributorSettings), maxGroupWaitMs: 0, pushTimeoutMs: 60_000 },
       {
+        threads: new Threads({ role: "ingest", maxThreads: 1 }),
         uploadedTotals: totalsInMemory(),
         router: fakeRouter([writer]),
         limits: fixedLimits(defaultsOf(limitsSettings)),

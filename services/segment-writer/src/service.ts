@@ -5,7 +5,7 @@ import { SegmentWriterService as SegmentWriterRpc } from "@hearth/proto/hearth/s
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { withTimeLimit, type Clock, type Random } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import { type MemoryPool, Threads } from "@hearth/worker-pool";
+import type { Threads } from "@hearth/worker-pool";
 
 import { flushConcurrency, type SegmentWriterSettings } from "./config.ts";
 import { segmentWriterMetrics, type SegmentWriterMetrics } from "./metrics.ts";
@@ -17,7 +17,6 @@ import { SegmentPipeline } from "./segment/segment-pipeline.ts";
 import { SegmentUploader } from "./upload/segment-uploader.ts";
 
 export interface SegmentWriterServiceDeps {
-  readonly memory?: MemoryPool | undefined;
   /** The object store that segments are uploaded to. The caller is responsible for closing it. */
   readonly objectStore: ObjectStore;
   readonly index: BlockIndex;
@@ -25,8 +24,8 @@ export interface SegmentWriterServiceDeps {
   readonly random: Random;
   readonly registry: MetricRegistry;
   readonly logger: Logger;
-  /** The thread pool to build segments on. If it is omitted, the service creates its own pool. */
-  readonly threads?: Threads;
+  /** The thread pool to build segments on. */
+  readonly threads: Threads;
 }
 
 /**
@@ -35,26 +34,17 @@ export interface SegmentWriterServiceDeps {
  */
 const MAX_REQUEST_BYTES = 100 << 20;
 
-/** Wires together the segment writer, its build threads and its RPC handler. */
+/** Wires together the segment writer and its RPC handler. */
 export class SegmentWriterService implements AsyncDisposable {
   readonly #settings: SegmentWriterSettings;
   readonly #deps: SegmentWriterServiceDeps;
-  readonly #ownThreads: Threads | undefined;
   readonly #builder: WorkerSegmentBuilder;
   readonly #writer: SegmentWriter;
 
   constructor(settings: SegmentWriterSettings, deps: SegmentWriterServiceDeps) {
     this.#settings = settings;
     this.#deps = deps;
-    const threads =
-      deps.threads ??
-      (this.#ownThreads = new Threads({
-        role: "ingest",
-        maxThreads: settings.buildThreads || 1,
-        reservesLastThread: true,
-        memory: deps.memory,
-      }));
-    this.#builder = new WorkerSegmentBuilder({ maxQueued: flushConcurrency(settings) }, threads);
+    this.#builder = new WorkerSegmentBuilder({ maxQueued: flushConcurrency(settings) }, deps.threads);
     this.#writer = makeWriter(settings, deps, this.#builder, segmentWriterMetrics(deps.registry));
   }
 
@@ -83,11 +73,10 @@ export class SegmentWriterService implements AsyncDisposable {
     return this.#writer.untilFlushMs();
   }
 
-  /** Stores all accepted pushes and then shuts down the worker threads. */
+  /** Stores all accepted pushes. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#writer[Symbol.asyncDispose]();
     await this.#builder[Symbol.asyncDispose]();
-    await this.#ownThreads?.[Symbol.asyncDispose]();
   }
 }
 

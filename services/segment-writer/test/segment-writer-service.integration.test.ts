@@ -16,6 +16,7 @@ import { systemRandom } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 import { memoryLogger } from "@hearth/telemetry/testing";
 import { buildProfileColumns, ManualClock } from "@hearth/testing";
+import { Threads } from "@hearth/worker-pool";
 
 import { SegmentWriterService, segmentWriterSettings } from "../src/index.ts";
 import { FakeIndex } from "./support/fakes.ts";
@@ -42,6 +43,7 @@ describe("SegmentWriterService", () => {
     index = new FakeIndex(clock);
     const settings = { ...defaultsOf(segmentWriterSettings), buildThreads: 1 };
     service = new SegmentWriterService(settings, {
+      threads: new Threads({ role: "ingest", maxThreads: 1 }),
       objectStore: bucket,
       index,
       clock,

@@ -321,7 +321,9 @@ export class HearthProcess implements AsyncDisposable {
     const writer = context.runs("segment-writer") ? await startSegmentWriter(context) : undefined;
     const backend = context.runs("query-backend") ? await startQueryBackend(context) : undefined;
     if (context.runs("compaction-worker"))
-      components.push(await startCompactionWorker(context, limits, this.#fail));
+      components.push(
+        await startCompactionWorker(context, limits, { queryThreads: backend?.threads, onFatal: this.#fail }),
+      );
     if (context.runs("distributor") || context.runs("query-frontend")) await context.followDeletions();
     if (context.runs("distributor")) components.push(await startDistributor(context, limits, writer));
     if (context.runs("query-frontend"))

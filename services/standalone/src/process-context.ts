@@ -149,28 +149,28 @@ export class ProcessContext {
   }
 
   /**
-   * Returns the worker thread pool shared by the distributor and the segment writer, or an empty
-   * object if this process does not run both components. Sharing a pool is cheaper than having two,
-   * because every thread compiles and keeps its own copy of the code.
+   * Returns the threads that the distributor, the segment writer and the scraper share. That is
+   * cheaper than a pool for each, because every thread compiles and keeps its own copy of the code.
    *
    * Resources are closed in reverse order, so call this before starting a component that uses the
    * pool. Otherwise the pool would be closed while the component is still running.
    */
-  ingestThreads(): { readonly threads?: Threads } {
-    const { distributor, segmentWriter } = this.settings;
-    if (!this.runs("distributor") || !this.runs("segment-writer")) return {};
-    if (this.#ingestThreads === undefined) {
-      const maxThreads = Math.max(distributor.workerThreads, segmentWriter.buildThreads, 1);
-      this.#ingestThreads = new Threads({
+  ingestThreads(): Threads {
+    const { distributor, segmentWriter, scrape } = this.settings;
+    const counts = [
+      this.runs("distributor") ? distributor.workerThreads : 1,
+      this.runs("segment-writer") ? segmentWriter.buildThreads : 1,
+      this.runs("scraper") ? scrape.workerThreads : 1,
+    ];
+    return (this.#ingestThreads ??= this.resources.use(
+      new Threads({
         role: "ingest",
-        maxThreads,
+        maxThreads: Math.max(1, ...counts),
         reservesLastThread: true,
         idleTimeoutMs: THREAD_IDLE_MS,
         memory: this.memory,
-      });
-      this.resources.use(this.#ingestThreads);
-    }
-    return { threads: this.#ingestThreads };
+      }),
+    ));
   }
 
   /**

@@ -22,6 +22,7 @@ const deps = (more = {}) =>
     clock: systemClock,
     registry: new MetricRegistry(),
     logger: noopLogger,
+    threads: { maxThreads: 1 },
     tenantDeletions: { register() {} },
     ...more,
   }) as never;

@@ -7,11 +7,11 @@ import { noopLogger } from "@hearth/telemetry";
 import { TenantDeletions } from "@hearth/tenant-store";
 import { ManualClock } from "@hearth/testing";
 
-import { Transferring } from "../../../libs/worker-pool/src/worker-task.ts";
+import { type TaskContext, Transferring } from "../../../libs/worker-pool/src/worker-task.ts";
 import * as tasks from "../../../services/addons/findings/src/tasks/findings-worker.ts";
 import type { TestFrontend } from "../../../services/query-frontend/test/fakes.ts";
 
-type Tasks = Record<string, (input: never, call: { signal: AbortSignal }) => unknown>;
+type Tasks = Record<string, (input: never, context: TaskContext) => unknown>;
 
 /** Connects a frontend with a real findings service, as `services/standalone` does. */
 export function withFindings(
@@ -41,7 +41,10 @@ export function withFindings(
 export function runTasksHere({ frontend: { merger } }: TestFrontend, replaced: Partial<Tasks> = {}): void {
   merger.warmUpAnalysis = () => {};
   merger.runTask = async (_, { name, input }, call) => {
-    const result = await (replaced[name] ?? (tasks as Tasks)[name]!)(input as never, call);
+    const result = await (replaced[name] ?? (tasks as Tasks)[name]!)(input as never, {
+      ...call,
+      yieldIfDue: async () => {},
+    });
     return result instanceof Transferring ? result.value : result;
   };
 }

@@ -3,7 +3,7 @@
  * forever, allocates without end, or crashes. Meanwhile, the tenant "blue" needs the same pool.
  */
 import { once } from "node:events";
-import { existsSync, globSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -72,8 +72,12 @@ const POOLS: Record<string, (tenant: Tenant, isOver: () => boolean) => Promise<u
   async compaction(tenant, isOver) {
     const blocks = () => globSync(`**/blocks/*/${tenant.name}/*`, { cwd: folder.path });
     const before = new Set(blocks());
+    // A small job reaches a compaction thread only after it has failed in a query thread.
+    const inQueryThread = join(folder.path, `query-${tenant.name}`);
+    if (existsSync(join(folder.path, `compaction-${tenant.name}`))) writeFileSync(inQueryThread, "");
     await push(tenant);
     await until(() => isOver() || blocks().some((block) => !before.has(block)));
+    rmSync(inQueryThread, { force: true });
   },
   // A small pprof profile would stay on the main thread.
   async ingest(tenant) {
@@ -103,7 +107,12 @@ const POOLS: Record<string, (tenant: Tenant, isOver: () => boolean) => Promise<u
   },
 };
 
-describe.each(Object.entries(POOLS))("the %s pool", (role, work) => {
+/** These pools use the threads of another role. */
+const ROLES: Record<string, string> = { indexing: "compaction", scraping: "ingest" };
+
+describe.each(Object.entries(POOLS))("the %s pool", (pool, work) => {
+  const role = ROLES[pool] ?? pool;
+
   it.each(FAULTS)(
     "serves another tenant while a task does $fault",
     async ({ fault, reasons }) => {
@@ -127,7 +136,7 @@ describe.each(Object.entries(POOLS))("the %s pool", (role, work) => {
       // On a slow machine, the indexer can end the thread for the other tenant first.
       const interruption = new RegExp(`interrupted the indexing .*tenant=red-${fault} `, "u");
       await until(
-        async () => (await losses()) > before || (role === "indexing" && interruption.test(server.logs)),
+        async () => (await losses()) > before || (pool === "indexing" && interruption.test(server.logs)),
       );
       expect((await fetch(`${server.url}/ready`)).status).toBe(200);
     },

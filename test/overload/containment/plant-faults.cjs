@@ -7,7 +7,7 @@ const { registerHooks } = require("node:module");
 const { isMainThread, threadName } = require("node:worker_threads");
 
 /** The last line of `Progress.begin`, which runs whenever a thread starts a task. */
-const BEGINNING = "this.step(0);";
+const BEGINNING = "this.step(0)";
 
 const FAULTS = {
   loop() {
@@ -33,7 +33,7 @@ if (!isMainThread) {
       const loaded = next(url, context);
       const source = Buffer.from(loaded.source ?? "").toString();
       if (!source.includes(BEGINNING)) return loaded;
-      return { ...loaded, source: source.replace(BEGINNING, `${BEGINNING} misbehave(fairnessKey);`) };
+      return { ...loaded, source: source.replace(BEGINNING, `${BEGINNING}; misbehave(fairnessKey)`) };
     },
   });
 }

@@ -59,7 +59,7 @@ export const scrapeSettings = defineSettings(
       flag: "scrape.worker-threads",
       default: 1,
       min: 1,
-      doc: "Threads that decode scraped profiles and compute deltas.",
+      doc: "Threads that decode scraped profiles and compute deltas. If the distributor or the segment writer runs in the same process, they share their threads, and the largest of the numbers applies.",
     }),
   },
   ({ targets }) =>

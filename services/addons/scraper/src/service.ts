@@ -2,7 +2,7 @@ import { Resolver } from "node:dns/promises";
 import { ReloadingFile } from "@hearth/config";
 import type { ServiceRegistration } from "@hearth/rpc";
 import { KeyedSemaphore } from "@hearth/runtime";
-import { type MemoryPool, Threads, WorkerPool } from "@hearth/worker-pool";
+import { IDLE_TIMEOUT_MS, type TaskThreads, WorkerPool } from "@hearth/worker-pool";
 
 import type { ScrapeSettings } from "./config.ts";
 import type * as tasks from "./delta/scrape-worker.ts";
@@ -16,20 +16,19 @@ export interface ScraperService extends AsyncDisposable {
   start(): void;
 }
 
-const THREAD_IDLE_MS = 60_000;
 /** A compressed profile takes about this many times its size while it is decoded. */
 const MEMORY_PER_BYTE = 24;
 const DNS_TIMEOUT_MS = 2000;
 
 /**
- * Reads the jobs, and creates a scraper with real sockets and threads.
+ * Reads the jobs, and creates a scraper with real sockets.
  *
  * @throws {FailedPreconditionError} if the jobs are invalid.
  */
 export async function openScraper(
   settings: ScrapeSettings & JobDefaults,
   deps: Omit<ScraperDeps, "connect" | "resolver" | "prepare" | "jobs"> & {
-    readonly memory?: MemoryPool | undefined;
+    readonly threads: TaskThreads;
   },
 ): Promise<ScraperService> {
   const parse = (text: string): JobConfig[] => parseJobs(text, settings);
@@ -38,14 +37,6 @@ export async function openScraper(
       ? { current: parse("") }
       : await ReloadingFile.open({ flag: "-scrape.config-file", path: settings.configFile, parse });
   const resources = new AsyncDisposableStack();
-  const threads = resources.use(
-    new Threads({
-      role: "scraping",
-      maxThreads: settings.workerThreads,
-      idleTimeoutMs: THREAD_IDLE_MS,
-      memory: deps.memory,
-    }),
-  );
   const entry = new URL("./delta/scrape-worker.ts", import.meta.url);
   // Each target has at most one task at a time, and `-scrape.max-buffer-memory` bounds their size.
   const pool = resources.use(
@@ -53,13 +44,15 @@ export async function openScraper(
       {
         entry,
         maxQueued: settings.maxTargets,
+        // Targets may be scraped as rarely as once a minute.
+        idleTimeoutMs: IDLE_TIMEOUT_MS,
         predict: (_, inputBytes) => ({
           kind: "upload",
           bytes: MEMORY_PER_BYTE * inputBytes,
           minBytes: inputBytes,
         }),
       },
-      threads,
+      deps.threads,
     ),
   );
   // The pool is fair to tenants. We pass it only a few tasks from each group (a job and namespace)

@@ -20,8 +20,8 @@ import {
 import { mapAhead, RateLimit, systemClock, systemRandom } from "@hearth/runtime";
 import {
   askForMemory,
-  lowerThreadPriority,
   type MemoryNeed,
+  type TaskContext,
   transferring,
   workerTask,
 } from "@hearth/worker-pool";
@@ -35,7 +35,6 @@ interface ReadingTask {
   readonly need: MemoryNeed;
   /** The maximum rate at which this thread may read from the bucket, or 0 for no limit. */
   readonly maxBytesPerSecond: number;
-  readonly niceness: number;
 }
 
 export interface MergeTask extends ReadingTask {
@@ -65,15 +64,14 @@ interface VerifyTask extends ReadingTask {
   readonly concurrency: number;
 }
 
-/** This signal is never aborted. The pool cancels a task by terminating its thread instead. */
-const { signal } = new AbortController();
-
 /** Merges a job's source blocks. Returns the output blocks, or the sources that are faulty. */
-export const merge = workerTask(async (task: MergeTask) => {
-  lowerThreadPriority(task.niceness);
+export const merge = workerTask(async (task: MergeTask, context) => {
   using spool = new OutputSpool(task.folder, task.memoryBytes);
   try {
-    const merged = await (task.period ? rollUpInto(spool, task, task.period) : mergeInto(spool, task));
+    const { period } = task;
+    const merged = await (period
+      ? rollUpInto(spool, { ...task, period }, context)
+      : mergeInto(spool, task, context));
     return transferring(merged, buffersOf(merged));
   } catch (error) {
     if (!(error instanceof FaultySourcesError)) throw error;
@@ -82,36 +80,54 @@ export const merge = workerTask(async (task: MergeTask) => {
 });
 
 /** Returns the blocks that are missing, corrupt or unreadable. */
-export const verify = workerTask(async (task: VerifyTask) => {
-  lowerThreadPriority(task.niceness);
-  const readerOf = openReaders(task);
-  const faultsOf = (block: StoredBlock) => faultsOfBlock(readerOf(block), block, signal);
+export const verify = workerTask(async (task: VerifyTask, context) => {
+  const readerOf = openReaders(task, context);
+  const faultsOf = (block: StoredBlock) => faultsOfBlock(readerOf(block), block, context.signal);
   return (await Array.fromAsync(mapAhead(task.blocks, task.concurrency, faultsOf))).flat();
 });
 
-async function mergeInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
-  const sources = openSources(task);
+async function mergeInto(spool: OutputSpool, task: MergeTask, context: TaskContext): Promise<Merged> {
+  const { signal, yieldIfDue } = context;
+  const sources = openSources(task, context);
   const { deletions, targetKind, maxFormatVersion, token } = task;
   const input = { sources, openSink: () => spool.open(), deletions, targetKind, maxFormatVersion, token };
-  const { duplicateRows, deletedRows, summedRows, ...result } = await mergeBlocks(input, signal);
+  const { duplicateRows, deletedRows, summedRows, ...result } = await mergeBlocks(
+    { ...input, yieldIfDue },
+    signal,
+  );
   const outputs = result.outputs.map(({ meta, sink }) => ({ meta, content: sink.finish() }));
   return { type: "merged", outputs, duplicateRows, deletedRows, summedRows };
 }
 
-async function rollUpInto(spool: OutputSpool, task: MergeTask, period: RollupPeriod): Promise<Merged> {
-  const { maxFormatVersion, jobMemoryBytes: memoryBytes } = task;
-  const input = { sources: openSources(task), openSink: () => spool.open(), maxFormatVersion, memoryBytes };
-  const rollup = await rollUp({ ...input, period, entropy: systemRandom.fill(new Uint8Array(10)) }, signal);
+async function rollUpInto(
+  spool: OutputSpool,
+  task: MergeTask & { readonly period: RollupPeriod },
+  context: TaskContext,
+): Promise<Merged> {
+  const { period, maxFormatVersion, jobMemoryBytes: memoryBytes } = task;
+  const input = {
+    sources: openSources(task, context),
+    openSink: () => spool.open(),
+    maxFormatVersion,
+    memoryBytes,
+  };
+  const rollup = await rollUp(
+    { ...input, period, entropy: systemRandom.fill(new Uint8Array(10)) },
+    context.signal,
+  );
   const outputs = rollup ? [{ meta: rollup.meta, content: rollup.sink.finish() }] : [];
   return { type: "merged", outputs, duplicateRows: 0, deletedRows: new Map(), summedRows: 0 };
 }
 
-function openSources(task: MergeTask): MergeSource[] {
-  const readerOf = openReaders(task);
+function openSources(task: MergeTask, context: TaskContext): MergeSource[] {
+  const readerOf = openReaders(task, context);
   return task.packedSources.map(unpackBlockMeta).map((meta) => ({ meta, reader: readerOf(meta) }));
 }
 
-function openReaders({ bucket, maxBytesPerSecond }: ReadingTask): (block: BlockLocation) => RangeReader {
+function openReaders(
+  { bucket, maxBytesPerSecond }: ReadingTask,
+  { yieldIfDue }: TaskContext,
+): (block: BlockLocation) => RangeReader {
   const store = openBucketHandle(bucket);
   const limit = new RateLimit(maxBytesPerSecond || Infinity, systemClock);
   return (block) => {
@@ -119,7 +135,9 @@ function openReaders({ bucket, maxBytesPerSecond }: ReadingTask): (block: BlockL
     const read = async (offset: number, length: number, stop: AbortSignal): Promise<Uint8Array> => {
       askForMemory();
       await limit.take(length, stop);
-      return store.getRange(key, { offset, length }, stop);
+      const bytes = await store.getRange(key, { offset, length }, stop);
+      await yieldIfDue();
+      return bytes;
     };
     return { read };
   };

@@ -37,7 +37,8 @@ export class OutputSpool implements Disposable {
       tryReserve: (bytes) => this.#tryReserve(bytes),
       openFile: () => {
         mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
-        return { path: join(this.#folder, name), handle: openSync(join(this.#folder, name), "wx", 0o600) };
+        // An earlier attempt at the job may have left the file behind.
+        return { path: join(this.#folder, name), handle: openSync(join(this.#folder, name), "w", 0o600) };
       },
     });
     this.#outputs.push(output);

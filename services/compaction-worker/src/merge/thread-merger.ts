@@ -6,8 +6,9 @@ import {
   VERIFY_READ_BYTES,
   MergeMemory,
 } from "@hearth/block";
-import { shareBucket, type BucketSource } from "@hearth/object-store";
-import { type MemoryPool, Threads, WorkerPool, type MemoryNeed } from "@hearth/worker-pool";
+import { shareBucket, type BucketSource, type SharedBucket, THREAD_BUCKET } from "@hearth/object-store";
+import type { Clock } from "@hearth/runtime";
+import { type MemoryNeed, type TaskThreads, WorkerPool, type WorkerPoolSettings } from "@hearth/worker-pool";
 import type { CompactionJob, StoredBlock } from "../jobs/job.ts";
 import type * as tasks from "./merge-worker.ts";
 import type { Merged, Merger } from "./merger.ts";
@@ -15,12 +16,20 @@ import type { TempFolder } from "./temp-folder.ts";
 
 export interface ThreadMergerSettings {
   /** Maximum number of concurrent merges. */
-  readonly maxThreads: number;
+  readonly maxJobs: number;
   readonly bucket: BucketSource;
   readonly maxBytesPerSecond: number;
-  readonly niceness: number;
   readonly jobMemoryBytes: number;
-  readonly memory?: MemoryPool | undefined;
+}
+
+export interface ThreadMergerDeps {
+  readonly clock: Pick<Clock, "monotonicMs">;
+  /** The folder for temporary files. Close it after the merger. */
+  readonly files: TempFolder;
+  /** The threads for background work. */
+  readonly threads: TaskThreads;
+  /** The query threads, if the process has a query backend. */
+  readonly queryThreads?: TaskThreads | undefined;
 }
 
 /**
@@ -33,35 +42,46 @@ const VERIFY_CONCURRENCY = 4;
 /** A verification takes about this much memory for its requests, however small the blocks are. */
 const VERIFY_MIN_BYTES = 2 << 20;
 
-/** Runs merges in worker threads. Canceling a job terminates its thread. */
+/** A task is small if it reads no more than this. Merging that much takes about a second. */
+export const SMALL_JOB_BYTES = 24 << 20;
+/** Queries wait while one service is encoded, so its predicted memory must be small too. */
+const SMALL_SERVICE_BYTES = 32 << 20;
+/** After a task has failed in a query thread, all others stay out of them for this long. */
+export const FAILURE_PAUSE_MS = 10 * 60_000;
+
+type Pool = WorkerPool<typeof tasks>;
+
+/** Starts a task in a pool. Each attempt has a `bucket` of its own. */
+type Attempt<T> = (pool: Pool, bucket: Pick<SharedBucket, "handle" | "transfer">) => Promise<T>;
+
+/**
+ * Runs merges in worker threads. Small ones take turns with the reads in a query thread, one at a
+ * time, so that an ordinary load needs no further thread. The others get a background thread, which
+ * has a low priority, and is terminated if its job is canceled.
+ */
 export class ThreadMerger implements Merger, AsyncDisposable {
   readonly #settings: ThreadMergerSettings;
-  readonly #files: TempFolder;
-  readonly #threads: Threads;
-  readonly #pool: WorkerPool<typeof tasks>;
+  readonly #deps: ThreadMergerDeps;
+  readonly #pool: Pool;
+  readonly #queryPool: Pool | undefined;
+  /** When the next task may go to a query thread. It is Infinity while one runs there. */
+  #queryPoolFreeMs = -Infinity;
 
-  /**
-   * Creates the merger and its thread pool.
-   *
-   * @param files - the folder for temporary files. The caller must close this folder after closing
-   *   the merger.
-   */
-  constructor(settings: ThreadMergerSettings, files: TempFolder) {
-    const { maxThreads, memory } = settings;
+  constructor(settings: ThreadMergerSettings, deps: ThreadMergerDeps) {
     this.#settings = settings;
-    this.#files = files;
-    this.#threads = new Threads({ role: "compaction", maxThreads, memory });
-    const entry = new URL("./merge-worker.ts", import.meta.url);
-    this.#pool = new WorkerPool(
-      { entry, maxQueued: maxThreads, endsAbandonedTasks: true, predict: ({ input }) => input.need },
-      this.#threads,
-    );
+    this.#deps = deps;
+    const pool: WorkerPoolSettings<typeof tasks> = {
+      entry: new URL("./merge-worker.ts", import.meta.url),
+      maxQueued: settings.maxJobs,
+      predict: ({ input }) => input.need,
+    };
+    this.#pool = new WorkerPool({ ...pool, endsAbandonedTasks: true }, deps.threads);
+    this.#queryPool = deps.queryThreads && new WorkerPool(pool, deps.queryThreads);
   }
 
   async merge<T>(job: CompactionJob, use: (merged: Merged) => Promise<T>, signal: AbortSignal): Promise<T> {
     const { jobMemoryBytes } = this.#settings;
-    using bucket = shareBucket(this.#settings.bucket);
-    const folder = this.#files.folder(`${job.claim.job}-${job.claim.token}`);
+    const folder = this.#deps.files.folder(`${job.claim.job}-${job.claim.token}`);
     const task = {
       packedSources: job.sources.map(packBlockMeta),
       deletions: job.deletions,
@@ -69,36 +89,74 @@ export class ThreadMerger implements Merger, AsyncDisposable {
       period: job.period,
       maxFormatVersion: job.maxFormatVersion,
       token: job.claim.token,
-      bucket: bucket.handle,
       folder,
       memoryBytes: OUTPUT_MEMORY_BYTES,
       need: predictJobMemory(job.sources, jobMemoryBytes),
       jobMemoryBytes,
-      ...this.#pace,
+      maxBytesPerSecond: this.#maxBytesPerSecond,
     };
+    const attempt: Attempt<Merged> = (pool, { handle, transfer }) =>
+      pool.run("merge", { ...task, bucket: handle }, transfer, signal, fairnessKeyOf(job));
     try {
-      return await use(await this.#pool.run("merge", task, bucket.transfer, signal, fairnessKeyOf(job)));
+      return await use(await this.#run(attempt, isSmallJob(job), signal));
     } finally {
       await rm(folder, { recursive: true, force: true });
     }
   }
 
-  async verify(blocks: readonly StoredBlock[], signal: AbortSignal): Promise<SourceFault[]> {
-    using bucket = shareBucket(this.#settings.bucket);
-    const need = predictVerifyMemory(blocks);
-    const task = { blocks, concurrency: VERIFY_CONCURRENCY, bucket: bucket.handle, need, ...this.#pace };
-    return await this.#pool.run("verify", task, bucket.transfer, signal, "");
+  verify(blocks: readonly StoredBlock[], signal: AbortSignal): Promise<SourceFault[]> {
+    const task = {
+      blocks,
+      concurrency: VERIFY_CONCURRENCY,
+      need: predictVerifyMemory(blocks),
+      maxBytesPerSecond: this.#maxBytesPerSecond,
+    };
+    const attempt: Attempt<SourceFault[]> = (pool, { handle, transfer }) =>
+      pool.run("verify", { ...task, bucket: handle }, transfer, signal);
+    return this.#run(attempt, totalBytesOf(blocks) <= SMALL_JOB_BYTES, signal);
   }
 
-  get #pace(): { maxBytesPerSecond: number; niceness: number } {
-    const { maxBytesPerSecond, maxThreads, niceness } = this.#settings;
-    return { maxBytesPerSecond: Math.ceil(maxBytesPerSecond / maxThreads), niceness };
+  async #run<T>(attempt: Attempt<T>, isSmall: boolean, signal: AbortSignal): Promise<T> {
+    const { clock } = this.#deps;
+    if (this.#queryPool && isSmall && clock.monotonicMs() >= this.#queryPoolFreeMs) {
+      this.#queryPoolFreeMs = Infinity;
+      let pauseMs = 0;
+      try {
+        return await attempt(this.#queryPool, { handle: THREAD_BUCKET, transfer: [] });
+      } catch (error) {
+        if (signal.aborted) throw error;
+        // A query may be to blame, so only the outcome in a thread of its own counts for the job.
+        pauseMs = FAILURE_PAUSE_MS;
+      } finally {
+        this.#queryPoolFreeMs = clock.monotonicMs() + pauseMs;
+      }
+    }
+    using bucket = shareBucket(this.#settings.bucket);
+    return await attempt(this.#pool, bucket);
+  }
+
+  get #maxBytesPerSecond(): number {
+    return Math.ceil(this.#settings.maxBytesPerSecond / this.#settings.maxJobs);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#queryPool?.[Symbol.asyncDispose]();
     await this.#pool[Symbol.asyncDispose]();
-    await this.#threads[Symbol.asyncDispose]();
   }
+}
+
+/** A rollup is never small, because it does not pause between its steps. */
+function isSmallJob({ sources, period }: CompactionJob): boolean {
+  if (period || totalBytesOf(sources) > SMALL_JOB_BYTES) return false;
+  return memoryOf(sources).largestServiceBytes <= SMALL_SERVICE_BYTES;
+}
+
+function totalBytesOf(blocks: readonly Pick<StoredBlock, "sizeBytes">[]): number {
+  return blocks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
+
+function memoryOf(sources: readonly SourceCounts[]): MergeMemory {
+  return sources.reduce((memory, source) => memory.add(source), new MergeMemory());
 }
 
 /**
@@ -123,14 +181,13 @@ function fairnessKeyOf({ sources }: CompactionJob): string {
  * chunks that are then copied into one buffer.
  */
 export function predictVerifyMemory(blocks: readonly Pick<StoredBlock, "sizeBytes">[]): MemoryNeed {
-  const totalBytes = blocks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  const heldBytes = Math.min(totalBytes, VERIFY_CONCURRENCY * VERIFY_READ_BYTES);
+  const heldBytes = Math.min(totalBytesOf(blocks), VERIFY_CONCURRENCY * VERIFY_READ_BYTES);
   return { kind: "compaction", bytes: VERIFY_MIN_BYTES + 2 * heldBytes };
 }
 
 /** Predicts a job's memory. The metastore has sized the job to fit `jobMemoryBytes` if it can. */
 export function predictJobMemory(sources: readonly SourceCounts[], jobMemoryBytes: number): MemoryNeed {
-  const bound = sources.reduce((memory, source) => memory.add(source), new MergeMemory());
+  const bound = memoryOf(sources);
   const areSegments = sources.every(({ kind }) => kind.type === "segment");
   const { minBytes, perByte } = areSegments ? BUFFERS.segments : BUFFERS.blocks;
   const filledBytes = sources.reduce((sum, { sizeBytes }) => sum + perByte * sizeBytes, minBytes);

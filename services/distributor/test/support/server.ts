@@ -16,6 +16,7 @@ import { createServer, defaultLimits, HealthStatus } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
 import { ManualClock } from "@hearth/testing";
+import { Threads } from "@hearth/worker-pool";
 
 import { ArrivalCollector } from "../../src/arrivals/arrival-collector.ts";
 import type { DistributorSettings } from "../../src/config.ts";
@@ -65,8 +66,9 @@ export function testServer(settings: Partial<DistributorSettings> = {}): TestSer
   const tenants = new Map<string, { limits: TenantLimits; writer: FakeWriter }>();
   let ended = Promise.withResolvers<void>();
   const service = new DistributorService(
-    { ...defaultsOf(distributorSettings), workerThreads: 1, maxGroupWaitMs: 0, ...settings },
+    { ...defaultsOf(distributorSettings), maxGroupWaitMs: 0, ...settings },
     {
+      threads: new Threads({ role: "ingest", maxThreads: 1 }),
       router: fakeRouter([
         { push: (request, signal) => tenants.get(request.tenant!)!.writer.push(request, signal) },
       ]),

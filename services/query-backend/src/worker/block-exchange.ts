@@ -33,7 +33,7 @@ interface SentBlock {
 }
 
 /** The number of calls of `sweep` that unused metadata survives. Segments are soon merged away. */
-const IDLE_SWEEPS = { segment: 4, block: 40 };
+const IDLE_SWEEPS = { segment: 4, block: 6 };
 
 /** Runs on the main thread, and tracks which block metadata one worker thread has been sent. */
 export class BlockSender {

@@ -6,7 +6,7 @@ import { hash } from "node:crypto";
 import { workerData } from "node:worker_threads";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { assertNever } from "@hearth/errors";
-import { blockObjectKey, openBucketHandle } from "@hearth/object-store";
+import { blockObjectKey, openThreadBucket } from "@hearth/object-store";
 import {
   type InvokeRequest,
   InvokeRequestSchema,
@@ -19,6 +19,7 @@ import {
   askForMemory,
   beginWork,
   collectBefore,
+  loadTasks,
   reportProgress,
   runPoolTask,
   serveCalls,
@@ -46,7 +47,7 @@ const MAX_TENANT_REQUESTS = 512;
 
 const settings = workerData as QueryWorkerSettings;
 
-const store = openBucketHandle(settings.bucket);
+const store = openThreadBucket(settings.bucket);
 const budget = new CacheBudget(settings.budget);
 const limits = memoryLimitsOf(settings.workingBytes);
 const caches = new ThreadCaches(budget, settings.threadIndex, new SharedTables(limits));
@@ -78,12 +79,15 @@ serveCalls(async (call: WorkerCall, signal) => {
 void shrinkCachesOnDemand();
 
 async function runTask(task: TaskCall, signal: AbortSignal): Promise<unknown> {
-  await slices.yieldIfDue(task.fairnessKey);
+  const yieldIfDue = (): Promise<void> => slices.yieldIfDue(task.fairnessKey);
+  if (!loadedEntries.has(task.entryPath)) {
+    loadedEntries.add(task.entryPath);
+    // A thread cannot be ended while it loads code, so no leaf may fill the memory meanwhile.
+    await slices.pauseFor(() => loadTasks(task.entryPath));
+  }
+  await yieldIfDue();
   signal.throwIfAborted();
-  if (loadedEntries.has(task.entryPath)) return runPoolTask(task);
-  loadedEntries.add(task.entryPath);
-  // A thread cannot be ended while it loads code, so no leaf may fill the memory meanwhile.
-  return slices.pauseFor(() => runPoolTask(task));
+  return runPoolTask(task, { signal, yieldIfDue });
 }
 
 async function handleLeaf(

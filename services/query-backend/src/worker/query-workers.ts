@@ -130,7 +130,7 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
     }
   }
 
-  /** Runs the task of a `WorkerPool`. It must be short, because reads wait until it has ended. */
+  /** Runs the task of a `WorkerPool`. Its steps must be short, because reads wait for them. */
   async call({ entryPath, name, input, fairnessKey, transfer, signal, need }: ThreadCall): Promise<unknown> {
     throwIfAborted(signal);
     const costBytes = transfer.reduce((sum, part) => sum + ("byteLength" in part ? part.byteLength : 0), 0);

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
+import { SWEEP_INTERVAL_MS } from "../leaf/fetch/section-cache.ts";
 import { CacheBudget, ThreadCaches } from "./thread-caches.ts";
 
 const MB = 2 ** 20;
@@ -82,6 +83,20 @@ describe("ThreadCaches", () => {
     budget.fitInto(Infinity);
     fill(caches, "b", 100);
     expect([...sizes, megabytesOf(caches)]).toEqual([30, 10, 80]);
+  });
+
+  it.each([
+    { queries: "keep coming", keptMegabytes: 2 },
+    { queries: "have stopped", keptMegabytes: 0 },
+  ])("has $keptMegabytes MB after two minutes if queries $queries", ({ queries, keptMegabytes }) => {
+    const caches = new ThreadCaches(CacheBudget.create(100 * MB, 1), 0);
+    fill(caches, "rows", 2, { isBulk: false });
+    fill(caches, "samples", 5);
+    for (let ms = SWEEP_INTERVAL_MS; ms < 120_000; ms += SWEEP_INTERVAL_MS) {
+      if (queries === "keep coming") caches.sections.find("something else");
+      caches.sweep();
+    }
+    expect(megabytesOf(caches)).toBe(keptMegabytes);
   });
 
   it("soon drops segments that no query uses anymore", () => {

@@ -1,4 +1,4 @@
-import { reportCacheSize } from "@hearth/worker-pool";
+import { noteGarbage, reportCacheSize } from "@hearth/worker-pool";
 
 import { SectionCache } from "../leaf/fetch/section-cache.ts";
 import { SharedTables } from "../leaf/stacks/shared-tables.ts";
@@ -38,10 +38,12 @@ export class ThreadCaches {
 
   /** Drops what has not been used for long. See `SectionCache.sweep`. */
   sweep(): void {
+    const beforeBytes = this.tables.sizeBytes + this.sections.sizeBytes;
     this.sections.sweep();
     // The tables are only useful together with the cache entries that refer to them.
     if (this.sections.sizeBytes === 0) this.tables.shrinkTo(0);
     this.fit();
+    noteGarbage(beforeBytes - this.tables.sizeBytes - this.sections.sizeBytes);
   }
 
   #fitSections(): void {

@@ -80,6 +80,8 @@ const TASKS_WAITING_PER_THREAD = 16;
  * for a merge thread. Longer merges would hold up the reads on those threads.
  */
 const SHORT_MERGE_BYTES = 16 * 2 ** 20;
+/** A longer merge gains little from a warm thread, so its thread is kept only for this long. */
+const LONG_MERGE_IDLE_MS = 5_000;
 
 /** After merging for this long, the main thread does its other work before the next merge. */
 const TIME_SLICE_MS = 10;
@@ -112,8 +114,9 @@ export class Merger implements AsyncDisposable {
     this.#threads = deps.mergeThreads ?? new Threads({ role: "merge", maxThreads, memory: deps.memory });
     const entry = new URL("merge-worker.ts", import.meta.url);
     const maxQueued = maxThreads * TASKS_WAITING_PER_THREAD;
+    const idle = deps.queryThreads && { idleTimeoutMs: LONG_MERGE_IDLE_MS };
     this.#pool = new WorkerPool<typeof tasks>(
-      { endsAbandonedTasks: true, entry, maxQueued, predict: mergeNeed },
+      { endsAbandonedTasks: true, entry, maxQueued, predict: mergeNeed, ...idle },
       this.#threads,
     );
     this.#shortPool = deps.queryThreads

@@ -2,20 +2,36 @@ import { CompactionWorkerService } from "@hearth/compaction-worker";
 import { DebugInfoIndexer, IndexThread } from "@hearth/debug-files";
 import type { LimitsSource } from "@hearth/limits";
 import { metastoreClients } from "@hearth/rpc/clients";
+import { type TaskThreads, Threads } from "@hearth/worker-pool";
 import type { ProcessContext } from "../process-context.ts";
 import type { Component } from "./component.ts";
+
+/** Beside query threads, a background thread serves only bursts and large jobs, which are rare. */
+const THREAD_IDLE_MS = 20_000;
 
 /**
  * Starts the compaction worker. The worker has no RPC endpoints, because it gets its jobs by
  * polling the metastore.
  *
- * @param onFatal - called when the worker cannot continue.
+ * @param deps.queryThreads - the threads of this process's query backend, which take small jobs.
+ * @param deps.onFatal - called when the worker cannot continue.
  */
 export async function startCompactionWorker(
   context: ProcessContext,
   limits: LimitsSource,
-  onFatal: (problem: string) => void,
+  deps: { readonly queryThreads: TaskThreads | undefined; readonly onFatal: (problem: string) => void },
 ): Promise<Component> {
+  const { jobConcurrency, niceness } = context.settings.compactionWorker;
+  const threads = context.resources.use(
+    new Threads({
+      role: "compaction",
+      // The extra thread keeps a large debug file from holding up the jobs.
+      maxThreads: (jobConcurrency || 1) + 1,
+      niceness,
+      memory: context.memory,
+      ...(deps.queryThreads && { idleTimeoutMs: THREAD_IDLE_MS }),
+    }),
+  );
   const transport = await context.transportTo("metastore", context.settings.addresses.metastore);
   const { compaction } = metastoreClients(transport);
   const worker = new CompactionWorkerService(context.settings.compactionWorker, {
@@ -25,20 +41,21 @@ export async function startCompactionWorker(
     jobs: { pollJobs: (request, signal) => compaction.pollJobs(request, { signal }) },
     logger: context.logger.child("compaction-worker"),
     isShared: !context.runsOnly("compaction-worker"),
-    onFatal,
+    threads,
+    ...deps,
   });
   context.resources.use(worker);
   await worker.start();
-  await startIndexer(context, limits);
+  await startIndexer(context, limits, threads);
   return {};
 }
 
-async function startIndexer(context: ProcessContext, limits: LimitsSource): Promise<void> {
-  const thread = new IndexThread(
-    await context.bucketForThreads(),
-    context.settings.compactionWorker.niceness,
-    context.memory,
-  );
+async function startIndexer(
+  context: ProcessContext,
+  limits: LimitsSource,
+  threads: TaskThreads,
+): Promise<void> {
+  const thread = new IndexThread(await context.bucketForThreads(), threads);
   context.resources.use(thread);
   const indexer = new DebugInfoIndexer(context.settings.indexer, {
     ...context.shared,

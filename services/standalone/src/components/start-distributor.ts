@@ -57,7 +57,7 @@ export async function startDistributor(
   );
   const distributor = new DistributorService(context.settings.distributor, {
     ...context.shared,
-    ...context.ingestThreads(),
+    threads: context.ingestThreads(),
     limits,
     router,
     untilFlushMs: writer && (() => writer.untilFlushMs()),

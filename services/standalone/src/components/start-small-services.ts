@@ -80,6 +80,7 @@ export async function startScraper(context: ProcessContext): Promise<Component> 
     { ...scrape, multitenancyEnabled: process.multitenancyEnabled },
     {
       ...context.shared,
+      threads: context.ingestThreads(),
       publicApi,
       peers: pool && (() => pool.members),
       logger: context.logger.child("scraper"),

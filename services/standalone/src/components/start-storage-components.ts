@@ -98,7 +98,7 @@ export async function startSegmentWriter(context: ProcessContext): Promise<Segme
   const { index } = metastoreClients(transport);
   const writer = new SegmentWriterService(context.settings.segmentWriter, {
     ...context.shared,
-    ...context.ingestThreads(),
+    threads: context.ingestThreads(),
     objectStore,
     index: { addBlocks: (request, signal) => index.addBlocks(request, { signal }) },
     logger: context.logger.child("segment-writer"),

@@ -1,6 +1,6 @@
 import { shareBucket, type BucketSource } from "@hearth/object-store";
 import type { IndexOutcome } from "@hearth/tenant-store/debug-files";
-import { type MemoryPool, type MemoryNeed, type PoolTask, Threads, WorkerPool } from "@hearth/worker-pool";
+import { type MemoryNeed, type PoolTask, type TaskThreads, WorkerPool } from "@hearth/worker-pool";
 
 import type * as tasks from "./index-worker.ts";
 
@@ -10,28 +10,28 @@ const IDLE_MS = 5_000;
 const FIXED_BYTES = 6 * 2 ** 20;
 const MEMORY_PER_BYTE = 7;
 
-/** Indexes debug files in a thread of their own. Canceling a task terminates the thread. */
+/** Indexes debug files in a background thread. Canceling a task terminates the thread. */
 export class IndexThread implements AsyncDisposable {
-  readonly #settings: { readonly bucket: BucketSource; readonly niceness: number };
-  readonly #threads: Threads;
+  readonly #bucket: BucketSource;
   readonly #pool: WorkerPool<typeof tasks>;
 
-  constructor(bucket: BucketSource, niceness: number, memory?: MemoryPool) {
-    this.#threads = new Threads({ role: "indexing", maxThreads: 1, idleTimeoutMs: IDLE_MS, memory });
-    this.#settings = { bucket, niceness };
+  constructor(bucket: BucketSource, threads: TaskThreads) {
+    this.#bucket = bucket;
     const entry = new URL("./index-worker.ts", import.meta.url);
-    this.#pool = new WorkerPool({ entry, maxQueued: 1, endsAbandonedTasks: true, predict }, this.#threads);
+    this.#pool = new WorkerPool(
+      { entry, maxQueued: 1, endsAbandonedTasks: true, idleTimeoutMs: IDLE_MS, predict },
+      threads,
+    );
   }
 
   readonly build = async (task: tasks.IndexTask, signal: AbortSignal): Promise<IndexOutcome> => {
-    using bucket = shareBucket(this.#settings.bucket);
-    const input = { ...task, bucket: bucket.handle, niceness: this.#settings.niceness };
+    using bucket = shareBucket(this.#bucket);
+    const input = { ...task, bucket: bucket.handle };
     return await this.#pool.run("index", input, bucket.transfer, signal, task.build.tenant);
   };
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#pool[Symbol.asyncDispose]();
-    await this.#threads[Symbol.asyncDispose]();
   }
 }
 

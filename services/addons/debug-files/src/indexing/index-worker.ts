@@ -5,7 +5,7 @@ import { buildIndex, createDemangler, DEMANGLER_FILE } from "@hearth/elf/build";
 import { failureClassOf, InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import { openBucketHandle, type BucketHandle, type BuildLocation } from "@hearth/object-store";
 import { FolderReader, openUpload, type Content, type IndexOutcome } from "@hearth/tenant-store/debug-files";
-import { lowerThreadPriority, transferring, workerTask } from "@hearth/worker-pool";
+import { transferring, workerTask } from "@hearth/worker-pool";
 
 export interface IndexTask {
   readonly build: BuildLocation;
@@ -23,8 +23,7 @@ const { signal } = new AbortController();
  * Indexes a file. An unusable file gives the outcome `failed`. The task throws only if the bucket
  * fails or the process runs out of memory.
  */
-export const index = workerTask(async (task: IndexTask & { bucket: BucketHandle; niceness: number }) => {
-  lowerThreadPriority(task.niceness);
+export const index = workerTask(async (task: IndexTask & { bucket: BucketHandle }) => {
   const outcome = await outcomeOf(task, task.bucket);
   return transferring(outcome, outcome.bytes ? [outcome.bytes.buffer] : []);
 });

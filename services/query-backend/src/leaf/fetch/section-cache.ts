@@ -22,7 +22,7 @@ export const SWEEP_INTERVAL_MS = 15_000;
 /**
  * The number of sweeps that an unused entry survives. Segments (new blocks, of level 0) are merged
  * away within minutes, and nobody tells us when. The small entries of other blocks stay for two
- * hours, unless their thread ends for lack of work.
+ * hours, but only while queries keep coming: a cache that nobody uses is emptied with its bulk.
  */
 const IDLE_SWEEPS = { segment: 4, bulk: 6, small: 480 };
 
@@ -42,6 +42,8 @@ export class SectionCache {
   readonly #small: LRUCache<string, Entry>;
   readonly #loads = new SharedLoads<string, Cacheable<unknown>>();
   readonly #onAdded: () => void;
+  /** The number of sweeps since any entry was looked up or added. */
+  #idleSweeps = 0;
 
   /**
    * @param budgetBytes - how much memory the entries may use, or 0 to disable caching.
@@ -92,6 +94,7 @@ export class SectionCache {
 
   set(key: string, { value, sizeBytes, isBulk, level }: Cacheable<unknown>): void {
     (isBulk ? this.#bulk : this.#small).set(key, { value, sizeBytes, isBulk, level, idleSweeps: 0 });
+    this.#idleSweeps = 0;
     this.#onAdded();
   }
 
@@ -110,6 +113,7 @@ export class SectionCache {
 
   /** Drops the entries that have not been used for so long that they are unlikely to be again. */
   sweep(): void {
+    if (++this.#idleSweeps > IDLE_SWEEPS.bulk) return this.shrinkTo(0);
     for (const entries of [this.#bulk, this.#small]) {
       const idle: string[] = [];
       for (const [key, entry] of entries.entries()) {
@@ -123,6 +127,7 @@ export class SectionCache {
   #use(key: string): Entry | undefined {
     const entry = this.#small.get(key) ?? this.#bulk.get(key);
     if (entry) entry.idleSweeps = 0;
+    this.#idleSweeps = 0;
     return entry;
   }
 }

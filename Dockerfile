@@ -28,8 +28,9 @@ COPY --from=build /image /
 ARG VERSION REVISION
 LABEL org.opencontainers.image.title=Hearth org.opencontainers.image.licenses=Apache-2.0 \
       org.opencontainers.image.version=$VERSION org.opencontainers.image.revision=$REVISION
+ENV PATH=/usr/local/bin:/bin NODE_ENV=production
 # With the settings for malloc in place, scripts/start.mjs does not have to start Node twice.
-ENV PATH=/usr/local/bin:/bin NODE_ENV=production MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=32768
+ENV MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=262144 MALLOC_TRIM_THRESHOLD_=8388608
 # A published port does not reach the container's loopback address.
 ENV HEARTH_SERVER_DEFAULT_LISTEN_ADDRESS=::
 USER 10001:10001

@@ -23,14 +23,18 @@ const isOverview = /^--?h(?:elp)?$/u.test(first) && others.length === 0;
 const isServer = first === "serve" || (first.startsWith("-") && !isOverview);
 const isInstalledByNpm = import.meta.url.includes("/node_modules/");
 
-// By default, glibc holds on to freed memory in per-thread arenas. Most of our data lives in
-// short-lived arrays of about 100 KB, so the arenas would tie up a quarter of the process's memory.
-// To make glibc return that memory to the system, we limit it to two arenas and have it mmap large
-// arrays individually. glibc only reads these settings at startup, so we re-execute the process
-// with `execve`, which keeps the process ID. macOS ignores the settings, but needs the flag below.
-// With a threshold of 128 KiB, the gaps that a burst of pushes left in the arenas kept 60 MB.
-const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "32768" };
-const isMallocSet = Object.keys(mallocSettings).some((name) => process.env[name] !== undefined);
+// Most of our data lives in short-lived arrays of about 100 KB. By default, glibc would spread them
+// over an arena for each thread, and keep ever larger ones there too. We limit it to two arenas, and
+// have it map large arrays individually, so that they return to the system at once. Doing that for
+// smaller ones costs a tenth of the CPU time in page faults, so the server trims the arenas instead.
+// glibc only reads these settings at startup, so we re-execute the process with `execve`, which
+// keeps the process ID. macOS ignores the settings, but needs the flag below.
+const mallocSettings = {
+  MALLOC_ARENA_MAX: "2",
+  MALLOC_MMAP_THRESHOLD_: "262144",
+  MALLOC_TRIM_THRESHOLD_: "8388608",
+};
+const isMallocSet = Object.keys(mallocSettings).every((name) => process.env[name] !== undefined);
 if (isServer && process.platform !== "win32" && process.execve !== undefined && !isMallocSet) {
   // Without this flag, each thread keeps over 100 MB of garbage. `npm start` and the image pass it
   // too, but npm's link to an installed command cannot.
@@ -40,7 +44,7 @@ if (isServer && process.platform !== "win32" && process.execve !== undefined && 
     ...process.execArgv,
     ...process.argv.slice(1),
   ];
-  process.execve(process.execPath, command, { ...process.env, ...mallocSettings });
+  process.execve(process.execPath, command, { ...mallocSettings, ...process.env });
 }
 
 // We rely on a few of Node's internals, which another major version may change without notice. The

@@ -17,7 +17,7 @@ install_commands() {
 # Removes files that Node never loads. Licenses and manifests stay, for vulnerability scanners too.
 prune_packages() {
   rm -rf node_modules/node-linux-* node_modules/.bin node_modules/@types node_modules/*esbuild
-  rm -rf node_modules/classic-level/deps node_modules/@opentelemetry/*/build/es*
+  rm -rf node_modules/classic-level/deps node_modules/@koromix/*/musl_* node_modules/@opentelemetry/*/build/es*
   rm -rf node_modules/@aws-sdk/*/dist* node_modules/@smithy/*/dist* node_modules/@azure/*/dist
   find node_modules -path '*/prebuilds/*' -prune ! -name "linux-$arch" -exec rm -r {} +
   find node_modules -type d \( -name test -o -name tests -o -name docs -o -name examples \) -prune -exec rm -r {} +
@@ -49,7 +49,7 @@ install_system() {
 
 # Pruning too much must fail the build. All other packages are part of the bundle.
 check_imports() {
-  "$root/usr/local/bin/node" --import classic-level dist/start.js -version >/dev/null
+  "$root/usr/local/bin/node" --import classic-level --import koffi dist/start.js -version >/dev/null
 }
 
 install_commands

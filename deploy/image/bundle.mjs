@@ -1,8 +1,8 @@
 /**
  * Bundles the `hearth` command and its worker threads into `dist/`, and the UI into `ui/dist/`. The
  * image, the npm tarball and the tests all use this bundle. Without it, Node spends most of its
- * startup time finding and reading about 2,000 modules. The server's code is not minified, so stack
- * traces and profiles still show the real function names. Our packages declare that they have no
+ * startup time finding and reading about 2,000 modules. The server's code loses only its whitespace, so
+ * stack traces and profiles still show the real function names. Our packages declare that they have no
  * side effects, so each thread loads only the files that it uses.
  *
  *   node deploy/image/bundle.mjs [--revision COMMIT] [--branch NAME]
@@ -120,6 +120,9 @@ function buildPart(pathToRoot, options) {
     bundle: true,
     splitting: true,
     format: "esm",
+    // V8 keeps the text of all code in memory, and a quarter of it would be indentation.
+    minifyWhitespace: true,
+    lineLimit: 100,
     platform: "node",
     // Only a clone loads the last two, in order to build the UI and the server from their sources.
     external: [...UNBUNDLED, ...UNUSED_BY_FASTIFY, "esbuild", "./clone-bundle.mjs"],

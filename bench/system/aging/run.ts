@@ -95,7 +95,12 @@ function writeBucket(dir: string): AgedBucket {
 function runMerge(args: readonly string[]): void {
   const script = join(import.meta.dirname, "merge-process.ts");
   execFileSync(process.execPath, ["--expose-gc", "--max-semi-space-size=4", script, ...args], {
-    env: { ...process.env, MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "32768" },
+    env: {
+      ...process.env,
+      MALLOC_ARENA_MAX: "2",
+      MALLOC_MMAP_THRESHOLD_: "262144",
+      MALLOC_TRIM_THRESHOLD_: "8388608",
+    },
     stdio: "inherit",
   });
 }

@@ -40,4 +40,5 @@ export {
   sizeThreadHeaps,
   type ThreadHeap,
 } from "./memory/process-memory.ts";
+export { loadTrim, trimUntil } from "./memory/trim-malloc.ts";
 export { askForMemory, collectBefore, reportCacheSize, shareMemoryLimit } from "./memory/thread-memory.ts";

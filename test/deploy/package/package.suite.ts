@@ -47,6 +47,7 @@ describe("the tarball", () => {
     expect(manifest.dependencies).toEqual({
       "classic-level": exact,
       "gecko-profiler-demangle": exact,
+      koffi: exact,
     });
     const packages = readdirSync(user.path("app", "node_modules"));
     expect(packages.filter((name) => /esbuild|typescript|@hearth/u.test(name))).toEqual([]);

@@ -13,7 +13,7 @@
 import { readFileSync } from "node:fs";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { measureMemory, runInNewContext } from "node:vm";
-import { BroadcastChannel } from "node:worker_threads";
+import { BroadcastChannel, isMainThread } from "node:worker_threads";
 
 import { type Clock, systemClock, untilAborted } from "@hearth/runtime";
 
@@ -50,16 +50,20 @@ export function sizeThreadHeaps({ isTight, maxOldBytes }: ThreadHeap): void {
   // Buffers count as growth of a heap. By default, a steady load of pushes would make V8 mark the
   // main thread's whole heap every few seconds.
   setFlagsFromString(`--heap-growing-percent=${isTight ? 25 : 200}`);
-  // V8's helper threads have the normal priority, even while they collect for background work.
-  if (isTight) setFlagsFromString("--no-parallel-scavenge");
+  // For young generations this small, waking V8's helper threads costs more than they take over.
+  setFlagsFromString("--no-parallel-scavenge");
   if (maxOldBytes < getHeapStatistics().heap_size_limit)
     setFlagsFromString(`--max-old-space-size=${Math.ceil(maxOldBytes / MIB)}`);
 }
 
 const CHANNEL = "hearth: memory is short";
-const CHECK_MS = 3_000;
-/** A busy thread keeps growing, and must spend only a small part of its time on collections. */
-const COOLDOWN_MS = 9_000;
+/**
+ * A busy worker keeps growing, and must spend only a small part of its time on collections. The main
+ * thread collects sooner: it never ends, and V8 keeps the most pages that its heap has ever had.
+ */
+const { checkMs, cooldownMs } = isMainThread
+  ? { checkMs: 1_000, cooldownMs: 0 }
+  : { checkMs: 3_000, cooldownMs: 9_000 };
 /** A collection takes tens of milliseconds, so it must have a chance to free this much. */
 const GROWTH_BYTES = 12 * 2 ** 20;
 const YOUNG_GROWTH_BYTES = 8 * 2 ** 20;
@@ -87,6 +91,11 @@ let gc: typeof collect | undefined;
 /** Returns the memory of a thread, including its typed arrays. */
 export function threadBytes(heap: { total_physical_size: number; external_memory: number }): number {
   return heap.total_physical_size + heap.external_memory;
+}
+
+/** Unlike {@link threadBytes}, this also grows while garbage fills pages that the heap already has. */
+function filledBytes(heap: { used_heap_size: number; external_memory: number }): number {
+  return heap.used_heap_size + heap.external_memory;
 }
 
 /** Makes this worker thread give memory back from now on. */
@@ -122,15 +131,15 @@ export async function collectWhenGrown(
   // Version 14 no longer has this flag, and prints an error for a flag that it doesn't know.
   if (Number.parseInt(process.versions.v8) < 14) setFlagsFromString("--no-memory-reducer-favors-memory");
   for (;;) {
-    await clock.sleep(CHECK_MS, stop);
+    await clock.sleep(checkMs, stop);
     endMemorySaverIfDue();
     const heap = getHeapStatistics();
-    lowestBytes = Math.min(lowestBytes, threadBytes(heap));
+    lowestBytes = Math.min(lowestBytes, filledBytes(heap));
     // The cost of a collection grows with the heap, so a large heap must have grown more.
-    if (threadBytes(heap) < lowestBytes + Math.max(GROWTH_BYTES, heap.used_heap_size / 3)) continue;
+    if (filledBytes(heap) < lowestBytes + Math.max(GROWTH_BYTES, heap.used_heap_size / 3)) continue;
     await untilAborted(collectIncrementally(), stop);
-    lowestBytes = threadBytes(getHeapStatistics());
-    await clock.sleep(COOLDOWN_MS, stop);
+    lowestBytes = filledBytes(getHeapStatistics());
+    await clock.sleep(cooldownMs, stop);
   }
 }
 

@@ -2,6 +2,7 @@ import { totalmem } from "node:os";
 import { counter, gauge, histogram } from "@hearth/telemetry";
 import {
   collectWhenGrown,
+  loadTrim,
   MemoryLimiter,
   MemoryPool,
   processMemory,
@@ -10,6 +11,7 @@ import {
   type RunningThreads,
   shareMemoryLimit,
   sizeThreadHeaps,
+  trimUntil,
 } from "@hearth/worker-pool";
 import type { ProcessContext } from "../process-context.ts";
 import type { Budget } from "./budget.ts";
@@ -73,6 +75,8 @@ export function startMemoryWatch(
 
   tasks.spawn("garbage collection", (stop) => collectWhenGrown(clock, stop));
   const settings = { ...budget.work, limitBytes: limitBytes || totalmem() };
+  const trimming = { clock, usedBytes: processMemory.usedBytes, loadTrim };
+  tasks.spawn("trimming", (stop) => trimUntil(settings.limitBytes, trimming, stop));
   const tellThreads = shareMemoryLimit(settings.limitBytes);
   const memoryPool: MemoryPool = new MemoryPool(settings, {
     clock,

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 
-import { fileProblem } from "@hearth/config";
+import { fileProblem } from "@hearth/config/files";
 import { describeEstimate, leastPrecise } from "@hearth/reports/text/estimates";
 import { describeCall, describePlan, describeProgress } from "@hearth/reports/text/explanations";
 import { systemClock, systemRandom, type Clock } from "@hearth/runtime";

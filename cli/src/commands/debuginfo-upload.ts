@@ -3,7 +3,7 @@ import { openAsBlob } from "node:fs";
 import { open, readdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 
-import { fileProblem } from "@hearth/config";
+import { fileProblem } from "@hearth/config/files";
 import { DebugInfoLevel, debugInfoLevelOf, readBuildIds, readElf, type RangeSource } from "@hearth/elf";
 import { CanceledError, failureText, InvalidArgumentError } from "@hearth/errors";
 import { DebuginfoService, FileMetadata_Type } from "@hearth/proto/debuginfo/v1alpha1";

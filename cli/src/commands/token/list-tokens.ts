@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { parseAuthFile } from "@hearth/auth";
-import { fileProblem } from "@hearth/config";
+import { fileProblem } from "@hearth/config/files";
 import { FailedPreconditionError } from "@hearth/errors";
 import { paragraph, table } from "@hearth/reports";
 import { systemClock } from "@hearth/runtime";

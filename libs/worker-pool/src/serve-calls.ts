@@ -5,7 +5,7 @@ import { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
 import { SMALL_TASK_BYTES } from "./memory/memory-pool.ts";
 import { noteGarbage, startWorkerCollections } from "./memory/process-memory.ts";
 import { measureOwnMemory, shareMeter } from "./memory/thread-memory.ts";
-import { protectZlib, shareProgress } from "./progress.ts";
+import { protectZlib, reportProgress, shareProgress } from "./progress.ts";
 import { Transferring } from "./worker-task.ts";
 
 /** A message from a `Thread` to `serveCalls`. */
@@ -42,7 +42,7 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
     if (running.size === 0) measureOwnMemory().restart();
     running.set(id, abort);
     try {
-      const result = await handle(input, abort.signal).finally(measureOwnMemory);
+      const result = await handle(input, abort.signal).finally(noteEnd);
       const { value, buffers } = result instanceof Transferring ? result : { value: result, buffers: [] };
       const message: FromThread<Output> = { type: "result", id, output: value };
       port.postMessage(message, buffers as readonly ArrayBuffer[]);
@@ -63,6 +63,15 @@ export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): v
     } else if (message.type === "call") void handleCall(message.id, message.input);
     else running.get(message.id)?.abort(decodeFailure(message.reason));
   });
+}
+
+/**
+ * The end of a call is a step. Otherwise the watchdog would hold the time of its last step against
+ * the next call, whose limit may be far lower.
+ */
+function noteEnd(): void {
+  reportProgress();
+  measureOwnMemory();
 }
 
 type CallHandler<Input, Output> = (

@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { scheduler } from "node:timers/promises";
 import { MessageChannel } from "node:worker_threads";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import {
@@ -112,6 +113,21 @@ describe("WorkerPool", () => {
     const results = ["blue", "red"].map((key) => brief.run("double", 1, [], signal, key));
     await Promise.all([...results, once(running.all[1]!.worker, "exit")]);
     expect([two.count, await usual.run("whoRuns", undefined, [], signal)]).toEqual([1, oldest]);
+  });
+
+  it("does not charge a task with the last step of the one before", async () => {
+    using running = new RunningThreads();
+    const { port1, port2 } = new MessageChannel();
+    const first = pool.run("receive", port2, [port2], signal, "blue");
+    const thread = running.all[0]!;
+    // A task takes two steps to begin.
+    while (thread.work!.steps < 2) await scheduler.yield();
+    const lastStep = thread.work!.steps;
+    port1.postMessage("done");
+    await first;
+    const second = pool.run("double", 1, [], signal, "red");
+    expect(thread.work!.steps).toBeGreaterThan(lastStep);
+    await second;
   });
 
   it("transfers buffers in both directions", async () => {

@@ -96,8 +96,20 @@ const BY_SPELLING: ReadonlyMap<string, KnownType> = new Map(
   Object.values(KNOWN_TYPES).flatMap((type) => type.spellings.split(" ").map((each) => [each, type])),
 );
 
+/** A query asks about the same few IDs for every dataset. Clients choose them, so we keep few. */
+const recentTypes = new Map<string, KnownType | undefined>();
+const MAX_RECENT_TYPES = 256;
+
 /** Looks up a profile type by its ID, `name:sample_type:sample_unit:period_type:period_unit`. */
 export function knownType(profileTypeId: string): KnownType | undefined {
+  if (!recentTypes.has(profileTypeId)) {
+    if (recentTypes.size === MAX_RECENT_TYPES) recentTypes.clear();
+    recentTypes.set(profileTypeId, typeOfId(profileTypeId));
+  }
+  return recentTypes.get(profileTypeId);
+}
+
+function typeOfId(profileTypeId: string): KnownType | undefined {
   const [name, sampleType = "", unit] = profileTypeId.split(":", 3);
   const type = BY_SPELLING.get(`${name}:${sampleType}`) ?? knownSampleType(sampleType);
   // Bytes under a type with another usual unit have no known meaning. For example, `samples:bytes`

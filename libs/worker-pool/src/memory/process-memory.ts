@@ -66,6 +66,8 @@ const { checkMs, cooldownMs } = isMainThread
   : { checkMs: 3_000, cooldownMs: 9_000 };
 /** A collection takes tens of milliseconds, so it must have a chance to free this much. */
 const GROWTH_BYTES = 12 * 2 ** 20;
+/** Work that leaves this much garbage has taken far longer than its collection will. */
+const URGENT_GARBAGE_BYTES = 24 * 2 ** 20;
 const YOUNG_GROWTH_BYTES = 8 * 2 ** 20;
 
 /**
@@ -147,6 +149,8 @@ export async function collectWhenGrown(
 export function noteGarbage(bytes: number): void {
   bytesAfterCollection -= bytes;
   lowestBytes -= bytes;
+  // The next step of the same query may follow at once, and would pile its memory on top.
+  if (bytes >= URGENT_GARBAGE_BYTES) void collectIncrementally();
 }
 
 /**

@@ -6,7 +6,14 @@ import {
   type InvokeRequest,
   type InvokeResponse,
 } from "@hearth/proto/hearth/query/v1";
-import { childController, type Clock, KeyedSemaphore, TaskGroup, throwIfAborted } from "@hearth/runtime";
+import {
+  childController,
+  type Clock,
+  KeyedSemaphore,
+  releaseBuffer,
+  TaskGroup,
+  throwIfAborted,
+} from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { fairnessKeyOf } from "@hearth/tenancy";
 import {
@@ -136,11 +143,11 @@ export class QueryWorkers implements TaskThreads, AsyncDisposable {
     const costBytes = transfer.reduce((sum, part) => sum + ("byteLength" in part ? part.byteLength : 0), 0);
     using assignment = this.#loads.assign([{ data: [{ costBytes }] }])[0]!;
     const request = { type: "task", task: { entryPath, name, input, fairnessKey } } as const;
-    return await this.#threads.call(
-      request,
-      { threadIndex: assignment.threadIndex, fairnessKey, need },
-      signal,
-    );
+    const target = { threadIndex: assignment.threadIndex, fairnessKey, need };
+    const output = await this.#threads.call(request, target, signal);
+    // The caller has given these buffers away, but they were only copied, in case of a retry.
+    for (const part of transfer) if ("byteLength" in part) releaseBuffer(part);
+    return output;
   }
 
   /** Starts the first thread by giving it a leaf without blocks. */

@@ -1,3 +1,4 @@
+import { flushCompileCache } from "node:module";
 import type { Transport } from "@connectrpc/connect";
 import { renderSettings, thisBuild } from "@hearth/config";
 import type { ProcessStatus } from "@hearth/console";
@@ -174,6 +175,8 @@ export class HearthProcess implements AsyncDisposable {
     this.#enableMaintenance({ port: publicServer.port, adminPort: adminServer?.port });
     this.#health.start(this.#context.services.map(({ service }) => service.typeName));
     for (const component of components) component.onListening?.();
+    // Node would hold the compiled code of a first start in memory until the process exits.
+    flushCompileCache();
     // Collect the garbage from loading now, while there is no optimized code for V8 to discard.
     // Tests turn this off together with the query backend's warm-up, to start faster.
     if (this.#settings.queryBackend.warmUp) processMemory.collect();

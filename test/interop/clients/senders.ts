@@ -274,10 +274,12 @@ function example(language: string, tools: string[], expectations: Expectation[])
   const name = `${language}-example`;
   const sourceDir = join(ROOT, "examples", language);
   const { download, run } = exampleCommands(readFileSync(join(sourceDir, "README.md"), "utf8"));
+  // `go run` would otherwise compile the standard library first, which takes long at a low priority.
+  const build = language === "go" ? ["go build -o /dev/null ."] : [];
   return {
     name,
     service: `shop-${language}`,
-    installation: { name, sourceDir, tools, download: [download] },
+    installation: { name, sourceDir, tools, download: [download], build },
     commands: [run],
     env: { APP_VERSION: EXAMPLE_LABELS.version, ORDERS: String(EXAMPLE_ORDERS) },
     expectations,

@@ -611,7 +611,7 @@ spec:
               memory: 2Gi
             requests:
               cpu: 500m
-              memory: 512Mi
+              memory: 384Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

@@ -92,7 +92,7 @@ pyroscope:
   # Annotations for pods.
   podAnnotations: {}
   # Resources of the single binary. The measurements behind all defaults are in docs/operations/sizing.md.
-  resources: { requests: { cpu: 500m, memory: 512Mi }, limits: { memory: 2Gi } }
+  resources: { requests: { cpu: 500m, memory: 384Mi }, limits: { memory: 2Gi } }
   # The Service for clients.
   service:
     # Type of the Service. Components that clients do not call always get a ClusterIP.

@@ -112,7 +112,9 @@ export async function explainService(server: Server, selection: Selection): Prom
       ...(await causesOf(source, event)),
       ...explanationBlocks(event.finding?.explanation),
     );
-  const release = unmentionedRelease(releases, events.slice(0, MAX_EVENTS), range);
+  // The less urgent ones get no tables.
+  blocks.push(...events.slice(MAX_EVENTS).map((event) => eventParagraph(event, range)));
+  const release = unmentionedRelease(releases, events, range);
   if (release?.finding) {
     const headline = text`${value(shortVersion(release.version))} arrived at ${formatTime(release.timeMs, range.toMs)}.`;
     blocks.push({ ...paragraph(sentence(evaluationOf(release.finding)), toneOf(release.finding)), headline });

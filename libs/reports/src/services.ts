@@ -16,7 +16,13 @@ import { paragraph, sentence, table, text, value, type Report, type Row, type Te
 import type { Server } from "./server.ts";
 import { NoDataError, quote, suggest } from "./sources/errors.ts";
 import { nameTypes } from "./sources/type-names.ts";
-import { describeAnomaly, describeEvent, MAX_EVENTS, toneOfEvent } from "./text/events.ts";
+import {
+  describeAnomaly,
+  describeEvent,
+  describeOtherTypes,
+  MAX_EVENTS,
+  toneOfEvent,
+} from "./text/events.ts";
 import { formatChange, plural } from "./text/numbers.ts";
 import { typeNoun, typeParam } from "./text/profile-types.ts";
 import { describeActivity, formatDuration } from "./text/times.ts";
@@ -104,13 +110,17 @@ function summarize(event: TypedEvent, nowMs: number): Text {
 
 /** A row has no room for the levels and places of anomalies, so they follow the table. */
 function anomalyNotes({ serviceName, events }: Fleet["services"][number], nowMs: number): Report["blocks"] {
-  return events
-    .filter(({ isAnomaly }) => isAnomaly)
-    .slice(0, MAX_EVENTS)
-    .map((event) => ({
-      ...paragraph(`${describeEvent(event, typeOf(event), nowMs).time}.`, toneOfEvent(event)),
+  const anomalies = events.filter(({ isAnomaly }) => isAnomaly);
+  const notes = anomalies.slice(0, MAX_EVENTS).map((event) => {
+    const { time } = describeEvent(event, typeOf(event), nowMs);
+    return {
+      ...paragraph(`${time}. ${describeOtherTypes(event)}`.trim(), toneOfEvent(event)),
       headline: text`${value(serviceName)}: ${sentence(describeAnomaly(event, typeOf(event)))}`,
-    }));
+    };
+  });
+  const hidden = plural(anomalies.length - notes.length, "more anomaly", "more anomalies");
+  const more = paragraph(text`The changes of ${value(serviceName)} list ${hidden}.`, "quiet");
+  return anomalies.length > notes.length ? [...notes, more] : notes;
 }
 
 function timeOf(event: TypedEvent, nowMs: number): string {

@@ -1,6 +1,6 @@
 import type { ChangeEvent, ServiceChanges } from "@hearth/findings";
 import { isRegression } from "@hearth/findings/verdicts";
-import { MAX_EVENTS, urgencyOf } from "@hearth/reports/text/events";
+import { urgencyOf } from "@hearth/reports/text/events";
 
 /** An anomaly, a regression or a smaller change of a service, in any of its profile types. */
 export interface ListedEvent {
@@ -16,10 +16,13 @@ export function listedEventsOf(changes: ServiceChanges, typeId = changes.profile
   return events.map((event) => ({ serviceName, typeId, event, points: event.place?.points ?? points }));
 }
 
+export function keyOf({ typeId, event }: ListedEvent): string {
+  return [typeId, event.timeMs, event.matchers].join();
+}
+
 /** Picks the events of a service to show. A smaller change is shown only if there is nothing else. */
 export function mostUrgent(events: readonly ListedEvent[]): ListedEvent[] {
   return events
     .toSorted((a, b) => urgencyOf(b.event) - urgencyOf(a.event))
-    .filter(({ event }, i) => i === 0 || event.isAnomaly || (!event.isOver && isRegression(event.finding)))
-    .slice(0, MAX_EVENTS);
+    .filter(({ event }, i) => i === 0 || event.isAnomaly || (!event.isOver && isRegression(event.finding)));
 }

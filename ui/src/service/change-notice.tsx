@@ -18,9 +18,10 @@ import type { ComponentChildren, VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
 import { CheckStatus } from "../changes/check-status.tsx";
+import { EventList } from "../changes/event-list.tsx";
 import { ExplanationFields } from "../changes/explanation-fields.tsx";
 import { CommitsLink, LineLink, lineLinks, Sentence } from "../changes/finding-text.tsx";
-import { mostUrgent } from "../changes/listed-events.ts";
+import { keyOf, mostUrgent } from "../changes/listed-events.ts";
 import { useAllEvents } from "../changes/use-changes.ts";
 import { Icon } from "../controls/icon.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
@@ -56,9 +57,11 @@ export function ChangeNotice({ service }: ServiceProps): VNode {
   );
   return (
     <div class="change-notices">
-      {shown.map((each) => (
-        <EventNotice key={`${each.typeId} ${each.event.timeMs}`} service={service} {...each} />
-      ))}
+      <EventList>
+        {shown.map((each) => (
+          <EventNotice key={keyOf(each)} service={service} {...each} />
+        ))}
+      </EventList>
       {release && <ReleaseNotice service={service} typeId={typeId} release={release} />}
       <CheckStatus queries={[changes, all]} />
     </div>

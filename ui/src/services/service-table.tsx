@@ -6,6 +6,7 @@ import { isCodeChange, isRegression } from "@hearth/findings/verdicts";
 import {
   describeCoincidence,
   describeEvent,
+  describeOtherTypes,
   paramsOfAnomaly,
   toneOfEvent,
   sidesOfEvent,
@@ -23,7 +24,9 @@ import { useState } from "preact/hooks";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { useIsPhone } from "../browser/layout.ts";
+import { EventList } from "../changes/event-list.tsx";
 import { LineLink, Sentence } from "../changes/finding-text.tsx";
+import { keyOf } from "../changes/listed-events.ts";
 import { Sparkline } from "../chart/sparkline.tsx";
 import { useNow } from "../time/use-time-range.ts";
 import { MIN_CHANGE, type LoadedOverview, type ServiceRow } from "./overview.ts";
@@ -111,7 +114,7 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
       : undefined;
   const hasTrend = [...row.points, ...row.previousPoints].some((level) => level !== NO_PROFILES);
   const open = ({ target }: Event): void => {
-    if (!(target as Element).closest("a")) navigate(link);
+    if (!(target as Element).closest("a, button")) navigate(link);
   };
   return (
     <tr onClick={open}>
@@ -144,14 +147,11 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
       </td>
       <td class="column-delta">{hasType && <PeriodChange overview={overview} row={row} />}</td>
       <td class="column-event">
-        {listed.map((each) => (
-          <EventSummary
-            key={`${each.typeId} ${each.event.timeMs}`}
-            {...each}
-            service={serviceName}
-            range={range}
-          />
-        ))}
+        <EventList>
+          {listed.map((each) => (
+            <EventSummary key={keyOf(each)} {...each} service={serviceName} range={range} />
+          ))}
+        </EventList>
         {release && <ReleaseSummary service={serviceName} typeId={typeId} release={release} range={range} />}
         {listed.length === 0 && row.hasRecurringSpikes && <span class="quiet">Recurring spikes</span>}
       </td>
@@ -211,7 +211,8 @@ function EventSummary({
   const isBlamed = event.release !== undefined || !event.isAnomaly;
   const isCauseInHeadline = isBlamed && event.finding?.verdict === "leak";
   // A leak's size is in its second sentence.
-  const note = isCauseInHeadline ? detail : describeCoincidence(event);
+  const note =
+    `${isCauseInHeadline ? detail : describeCoincidence(event)} ${describeOtherTypes(event)}`.trim();
   const page = { service, type: typeParam(typeId) };
   const link = isBlamed
     ? linkTo("compare", { ...page, ...sidesOfEvent(event, range) })

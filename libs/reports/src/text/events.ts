@@ -23,7 +23,7 @@ export interface EventText extends Statement {
   readonly time: string;
 }
 
-/** A list shows this many events of a service. More would push other services off the screen. */
+/** A list shows this many events of a service, and counts the rest, which would fill the screen. */
 export const MAX_EVENTS = 3;
 /** A place with more values is described by their number. */
 const MAX_NAMED_VALUES = 3;

@@ -5359,7 +5359,7 @@ components:
             events.
         coincidingRelease:
           $ref: "#/components/schemas/hearth.v1.Release"
-          description: A release that arrived at about the same time, but is not known to be responsible.
+          description: A release with which the change began, but which is not known to be responsible.
         isAnomaly:
           type: boolean
           description: True if the level has clearly risen, by at least half.
@@ -5382,7 +5382,7 @@ components:
           type: array
           items:
             type: string
-          description: The other profile types that show the same incident.
+          description: The other profile types that rose at the same time, and in the same code.
     hearth.v1.ChangeExplanation:
       type: object
       description: "Explains how side B differs from side A in four fields: how much, where, the call

@@ -22,6 +22,8 @@ import { literalPattern } from "@hearth/labels/literal-pattern";
 export interface ExaminationOptions extends Periods, ScanIntervals, DriftOptions {
   /** The end of the requested period, which lies within the grid's last step. */
   readonly endMs: number;
+  /** It is earlier than `endMs` if the period reaches into the future. The default is `endMs`. */
+  readonly nowMs?: number;
   /** The request's matchers that narrow down a service's series, such as `region="eu"`. */
   readonly matchers: readonly string[];
   readonly includePoints: boolean;
@@ -97,9 +99,14 @@ function examineWorkload(
   );
   const isCurrent = ({ endMs: untilMs = Infinity }: ChangeEvent): boolean =>
     untilMs > periodStartMs(options, 1);
+  const stopMs = anomalies.stopOf(subject, Math.min(endMs, options.nowMs ?? endMs));
+  // A regression is about the code, so it outlasts a pause of its service.
+  const endsWithSender = ({ isAnomaly, isOver, finding }: ChangeEvent): boolean =>
+    isAnomaly === true && !isOver && !isRegression(finding);
   const events = anomalies
     .locate(subject, withVerdicts(total.anomalies.filter(isCurrent), checked, grid.stepMs))
-    .filter((event) => !event.place || isCurrent(event));
+    .map((event) => (stopMs && endsWithSender(event) ? { ...event, isOver: true, endMs: stopMs } : event))
+    .filter((event) => isCurrent(event) || (!event.place && event.endMs !== stopMs));
   return {
     ...result,
     events: events.map((event) => withSelection(event, workload, anomalies, options)),

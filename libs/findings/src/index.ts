@@ -10,9 +10,12 @@ export {
 } from "./changes/change-report.ts";
 export { reportChanges, type ChangeOptions, type DetectedChanges } from "./report-changes.ts";
 export type {
+  AnomalyCheck,
+  AnomalyCode,
   CheckRecord,
   Comparison as PlannedComparison,
   DueCheck,
+  FinishedAnomalyCheck,
   FinishedComparison,
   Regression,
   Scan,
@@ -42,7 +45,7 @@ export {
 export { findLastingChange } from "./regressions/lasting-change.ts";
 export { evaluateFixedWork, type FixedWorkVerdict } from "./regressions/fixed-work.ts";
 export { chooseSides, type ChosenSides, type SidesRequest } from "./sides/choose-sides.ts";
-export type { Difference } from "./difference/difference.ts";
+export { type Difference, explainDifference } from "./difference/difference.ts";
 export {
   explainPeak,
   type LocatedPeak,

@@ -5,6 +5,7 @@ import { VERSION_LABELS } from "@hearth/labels/identity";
 import { gainOf } from "./anomalies/candidates.ts";
 import { oneTypePerIncident } from "./anomalies/incidents.ts";
 import { type PlaceUsages, ServiceAnomalies } from "./anomalies/service-anomalies.ts";
+import { SharedCode } from "./anomalies/shared-code.ts";
 import { fleetTrend } from "./anomalies/timeline.ts";
 import type { ChangeEvent, ChangeReport, ServiceChanges } from "./changes/change-report.ts";
 import {
@@ -15,7 +16,15 @@ import {
   serviceUsageOf,
 } from "./service-usage.ts";
 import { CHECKED_KINDS, type CheckedKind, CPU_TIME, HEAP, kindOf } from "./checked-types.ts";
-import type { CheckRecord, DueCheck, ReleaseHistory, Regression, ServiceAndType } from "./checks/check.ts";
+import type {
+  AnomalyCheck,
+  CheckRecord,
+  DueCheck,
+  RegressionCheck,
+  ReleaseHistory,
+  Regression,
+  ServiceAndType,
+} from "./checks/check.ts";
 import { mergeByCause } from "./checks/list-findings.ts";
 import { type ExaminationOptions, examineService } from "./examine-service.ts";
 import { notability } from "./ranking.ts";
@@ -40,7 +49,9 @@ export interface ChangeOptions extends ExaminationOptions {
 export interface DetectedChanges {
   readonly report: ChangeReport;
   /** The checks (reads of samples) that are missing or out of date, the most urgent one first. */
-  readonly due: readonly DueCheck[];
+  readonly due: readonly DueCheck<RegressionCheck>[];
+  /** The further checks that only the report needs, to join the rises of one incident. */
+  readonly dueForReport: readonly DueCheck<AnomalyCheck>[];
   /** Each examined service's regressions and release history, to replace its stored ones. */
   readonly regressions: readonly (ServiceAndType & {
     readonly records: readonly (Regression | ReleaseHistory)[];
@@ -80,10 +91,12 @@ export function reportChanges(
     orderOf(service) >= 0 || isNotable(service) || isRegression(service.events[0]?.finding)
       ? service.events[0]
       : undefined;
-  const services = withOneEventPerIncident(
+  const incidents = withOneEventPerIncident(
     withOneFindingPerCause(results.map(({ changes }) => changes)),
     options,
-  )
+    known,
+  );
+  const services = incidents.services
     .filter(({ events }, i) => events.length > 0 || isAlwaysListed(results[i]!.kind, options))
     .sort(
       (a, b) =>
@@ -100,7 +113,7 @@ export function reportChanges(
     isGauge: isGauge(options.profileTypeId),
     startMs: periodStartMs(options, 1),
     stepMs: pointLengthMs(options),
-    pendingChecks: due.length,
+    pendingChecks: due.length + incidents.due.length,
   };
   const regressions = results.map(({ changes: { serviceName, profileTypeId }, regressions: records }) => ({
     serviceName,
@@ -111,7 +124,7 @@ export function reportChanges(
     (latest, { latestRolloutMs }) => Math.max(latest, latestRolloutMs),
     0,
   );
-  return { report, due, regressions, latestReleaseMs };
+  return { report, due, dueForReport: incidents.due, regressions, latestReleaseMs };
 }
 
 /** The main kind is the one that a request names, or else CPU time. */
@@ -145,9 +158,11 @@ function anomaliesByService(
 
 function withOneEventPerIncident(
   services: readonly ServiceChanges[],
-  { grid, places }: ChangeOptions,
-): ServiceChanges[] {
+  { grid, places, matchers }: ChangeOptions,
+  known: KnownChecks,
+): { services: ServiceChanges[]; due: DueCheck<AnomalyCheck>[] } {
   const stepMs = (places?.grid ?? grid).stepMs;
+  const due: DueCheck<AnomalyCheck>[] = [];
   const kept = new Map(
     Array.from(
       Map.groupBy(services, ({ serviceName }) => serviceName),
@@ -155,16 +170,20 @@ function withOneEventPerIncident(
         const all = own.flatMap(({ profileTypeId, events }) =>
           events.map((event) => ({ ...event, profileTypeId })),
         );
-        return [name, oneTypePerIncident(all, stepMs).sort((a, b) => byImportance(a, b))];
+        const code = new SharedCode(name, matchers, known);
+        const events = oneTypePerIncident(all, stepMs, (a, b) => code.isSharedBy(a, b));
+        due.push(...code.due);
+        return [name, events.sort((a, b) => byImportance(a, b))];
       },
     ),
   );
-  return services.map((changes) => ({
+  const joined = services.map((changes) => ({
     ...changes,
     events: kept
       .get(changes.serviceName)!
       .flatMap(({ profileTypeId, ...event }) => (profileTypeId === changes.profileTypeId ? event : [])),
   }));
+  return { services: joined, due };
 }
 
 function withOneFindingPerCause(services: readonly ServiceChanges[]): ServiceChanges[] {

@@ -152,7 +152,7 @@ export class CheckedService {
     );
   }
 
-  #run(due: DueCheck): void {
+  #run(due: DetectedChanges["due"][number]): void {
     const { check, isRetrospective } = due;
     const record = this.#resultOf(due);
     const isReplaced = ({ type, key, timeMs }: CheckRecord): boolean =>
@@ -161,7 +161,7 @@ export class CheckedService {
     this.log.push(due);
   }
 
-  #resultOf({ check, profileTypeId }: DueCheck): CheckRecord {
+  #resultOf({ check, profileTypeId }: DetectedChanges["due"][number]): CheckRecord {
     const { tree } = this.fleet;
     const options = { profileTypeId, isGauge: isGauge(profileTypeId) };
     if (check.type === "scan") {

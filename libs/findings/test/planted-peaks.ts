@@ -81,10 +81,12 @@ function explain(fleet: readonly Series[], window: Period) {
   const periods = choosePeriods(measureUsage(fleet, grid, INTERVAL_MS), { grid, window, isGauge: false })!;
   const sideOf = (period: Period) => {
     const totals = fleet.map((series) => totalIn(series, period));
+    const presence = { sharedCount: 0, profileCount: 1, firstMs: period.startMs };
     const tallies = fleet.flatMap(({ labels }, i) =>
-      Object.entries(labels).map(([name, value]) => ({ name, value, total: totals[i]!, sharedCount: 0 })),
+      Object.entries(labels).map(([name, value]) => ({ name, value, total: totals[i]!, ...presence })),
     );
-    return { tallies, total: sum(totals), level: (1000 * sum(totals)) / (period.endMs - period.startMs) };
+    const level = (1000 * sum(totals)) / (period.endMs - period.startMs);
+    return { tallies, total: sum(totals), level, intervalMs: INTERVAL_MS };
   };
   return locatePeak(periods, { a: sideOf(periods.a), b: sideOf(periods.b) }, true).labels;
 }

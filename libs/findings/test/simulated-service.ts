@@ -69,7 +69,12 @@ export function simulate(sketch: ServiceSketch, seed = 1): LabeledUsage[] {
   }).flat();
 }
 
-export function report(usages: readonly LabeledUsage[], options: Partial<ChangeOptions> = {}): ChangeReport {
+/** @param pathOf - the call path that has a type's rise, or none if the rise is spread evenly. */
+export function report(
+  usages: readonly LabeledUsage[],
+  options: Partial<ChangeOptions> = {},
+  pathOf: (profileTypeId: string) => readonly string[] = () => [],
+): ChangeReport {
   const defaults = {
     grid: GRID,
     periodSteps: 180,
@@ -81,7 +86,17 @@ export function report(usages: readonly LabeledUsage[], options: Partial<ChangeO
     maxServices: 0,
     includePoints: true,
   };
-  return reportChanges(usages, { ...defaults, ...options }, () => []).report;
+  const first = reportChanges(usages, { ...defaults, ...options }, () => []);
+  if (first.dueForReport.length === 0) return first.report;
+  return reportChanges(usages, { ...defaults, ...options }, (subject) =>
+    first.dueForReport
+      .filter((due) => due.serviceName === subject.serviceName && due.profileTypeId === subject.profileTypeId)
+      .map(({ check, profileTypeId }) => {
+        const frames = pathOf(profileTypeId);
+        const line = frames.length > 0 && { line: { functionName: frames.at(-1)!, file: "", line: 0 } };
+        return { ...check, callPath: { frames, isEven: !line }, ...line };
+      }),
+  ).report;
 }
 
 export function during(start: number, end: number, inside: number): (minute: number) => number {

@@ -241,6 +241,29 @@ describe("findings, through two query frontends", () => {
   );
 
   it(
+    "join the anomalies of two types only if they are in the same code",
+    async () => {
+      const rising =
+        (stack: string, usual: Costs): History["at"] =>
+        (minute) => ({
+          costs: { ...usual, [stack]: minute < 54 ? 100 : 60_000 },
+        });
+      await Promise.all(
+        Object.entries({ together: "browse;export", apart: "browse;log" }).flatMap(([service, waiter]) => [
+          push("incidents", service, rising("browse;export", SHOP)),
+          push("incidents", service, rising(waiter, { "checkout;pay": 2000 }), { type: "locks" }),
+        ]),
+      );
+      const { services, pendingChecks = 0 } = await changes("incidents");
+      const listed = services.flatMap(({ serviceName, events = [] }) =>
+        events.map(({ otherProfileTypeIds = [] }) => `${serviceName} ${otherProfileTypeIds.length}`),
+      );
+      expect([listed.sort(), pendingChecks]).toEqual([["apart 0", "apart 0", "together 1"], 0]);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
     "cover goroutines and waiting by default, with one finding for each cause",
     async () => {
       await Promise.all([

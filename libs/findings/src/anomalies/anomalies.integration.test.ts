@@ -48,6 +48,21 @@ function podsOf(scripts: Scripts, { podCount = 3, lastMinute = 360 } = {}): Labe
     .filter(({ profileCount }) => profileCount > 0);
 }
 
+/** Each pod runs version 1 until its minute, and version 2 from then on. */
+function released(scripts: Scripts, minuteOf: (pod: number) => number): LabeledUsage[] {
+  return ["1", "2"].flatMap((version) => {
+    const own = Object.entries({ [CPU]: () => 1, ...scripts }).map(([type, script]: [string, Script]) => [
+      type,
+      (minute: number, pod: number) =>
+        minute < minuteOf(pod) === (version === "1") ? script(minute, pod) : 0,
+    ]);
+    return podsOf(Object.fromEntries(own) as Scripts).map((usage) => ({
+      ...usage,
+      labels: { ...usage.labels, version },
+    }));
+  });
+}
+
 function eventsOf(instances: readonly LabeledUsage[], endpoints: readonly LabeledUsage[] = []) {
   return report(instances, { places: { grid: GRID, instances, endpoints } }).services.flatMap(
     ({ profileTypeId, events }) => events.map((event) => ({ ...event, profileTypeId })),
@@ -102,6 +117,16 @@ describe.each([3, 15])("among %d pods", (podCount) => {
       "a new pod that is costly from its start",
       "cpu new instance 0 5x",
       { [CPU]: firstPod((minute) => (minute < 320 ? 0 : 5)) },
+    ],
+    [
+      "a costly new pod that ran for six minutes",
+      "cpu new instance 0 3x over",
+      { [CPU]: firstPod((minute) => (minute >= 340 && minute < 346 ? 3 : 0)) },
+    ],
+    [
+      "a costly new pod that has run for five minutes",
+      "cpu new instance 0 3x",
+      { [CPU]: firstPod((minute) => (minute >= 355 ? 3 : 0)) },
     ],
     [
       "a spike that leaves a lasting rise",
@@ -195,6 +220,10 @@ describe.each([3, 15])("among %d pods", (podCount) => {
       "a task that each pod runs in turn",
       { [CPU]: (minute, pod) => during(0, 4, 4)((minute + 37 * pod) % 110) },
     ],
+    [
+      "a new pod that is still warming up",
+      { [CPU]: firstPod((minute) => (minute < 355 ? 0 : warmUpAt(355, minute))) },
+    ],
     ["a stalled pod that recovers", { [ALLOCATIONS]: firstPod(during(200, 300, 0.01)) }],
     [
       "the warm-up after a restart",
@@ -263,6 +292,33 @@ describe("an anomaly", () => {
     ]);
   });
 
+  it.each([
+    ["goes on while a profile may be on its way", 357, 360, [{ isOver: false }]],
+    ["ends when its sender stops", 335, 360, [{ isOver: true, endMs: 335 * MINUTE_MS }]],
+    ["goes on in a range that ends in the future", 335, 335, [{ isOver: false }]],
+    ["is not listed in a range after its sender has stopped", 170, 360, []],
+  ])("%s", (_, lastMinute, nowMinute, expected) => {
+    const pods = podsOf({ [CPU]: during(lastMinute - 10, 360, 4) }, { lastMinute });
+    const { services } = report(pods, { nowMs: nowMinute * MINUTE_MS });
+    expect(services[0]!.events).toMatchObject(expected);
+  });
+
+  it.each([
+    ["a rise that began with it", 0, "2"],
+    ["a rise that began ten minutes later", 10, undefined],
+    ["a rise that began ten minutes earlier", -10, undefined],
+  ])("mentions a release for %s: %d, %j", (_, delay, version) => {
+    for (const scripts of [{ [CPU]: during(320 + delay, 360, 3) }, { [HEAP]: growing(320 + delay, 0.2) }]) {
+      const [event] = eventsOf(released(scripts, () => 320));
+      expect(event!.coincidingRelease?.version).toBe(version);
+    }
+  });
+
+  it("has a baseline that ends before the first profile of its release", () => {
+    const pods = released({ [CPU]: during(350, 360, 5) }, (pod) => (pod === 0 ? 349.5 : 350));
+    expect(eventsOf(pods)).toMatchObject([{ before: { endMs: 349.5 * MINUTE_MS } }]);
+  });
+
   it("is found five minutes into the life of a service", () => {
     const script: Script = (minute) => (minute < 350 ? 0 : during(356, 360, 4)(minute));
     expect(summarize(eventsOf(podsOf({ [CPU]: script })))).toBe("cpu all 4x");
@@ -313,7 +369,18 @@ describe("one incident that several types show", () => {
         finding: { ...NO_SAMPLES, verdict: "leak" as const },
       })),
     ];
-    expect(oneTypePerIncident(events, MINUTE_MS)).toMatchObject([{ profileTypeId: type }]);
+    expect(oneTypePerIncident(events, MINUTE_MS, () => true)).toMatchObject([{ profileTypeId: type }]);
+  });
+
+  it.each([
+    ["the same function", ["serve", "export"], 1],
+    ["a function that it calls", ["serve", "export", "flush"], 1],
+    ["another function of the same caller", ["serve", "log"], 2],
+    ["all code alike", [], 2],
+  ])("beside waiting in %s (%j) has %d entries", (_, path, count) => {
+    const pods = podsOf({ [HEAP]: growing(340, 0.3), [LOCKS]: during(340, 360, 100) });
+    const { services } = report(pods, {}, (type) => (type === HEAP ? ["serve", "export"] : path));
+    expect(services.flatMap(({ events }) => events)).toHaveLength(count);
   });
 
   it("is not joined with one on another pod", () => {

@@ -84,7 +84,11 @@ export function withPlaces(
 }
 
 /** Keeps one of a service's events for each incident, and notes the types of the others in it. */
-export function oneTypePerIncident(events: readonly TypedEvent[], stepMs: number): TypedEvent[] {
+export function oneTypePerIncident(
+  events: readonly TypedEvent[],
+  stepMs: number,
+  sharesCode: (a: TypedEvent, b: TypedEvent) => boolean,
+): TypedEvent[] {
   const isSameIncident = (a: TypedEvent, b: TypedEvent): boolean =>
     a.profileTypeId !== b.profileTypeId &&
     a.isOver === b.isOver &&
@@ -93,7 +97,8 @@ export function oneTypePerIncident(events: readonly TypedEvent[], stepMs: number
     // Regressions that have the same cause were merged already.
     !(isRegression(a.finding) && isRegression(b.finding)) &&
     !areApart(a, b) &&
-    Math.abs(a.timeMs - b.timeMs) <= Math.min(toleranceMs(a, b, stepMs), Math.max(ANOMALY.briefMs, stepMs));
+    Math.abs(a.timeMs - b.timeMs) <= Math.min(toleranceMs(a, b, stepMs), Math.max(ANOMALY.briefMs, stepMs)) &&
+    sharesCode(a, b);
   const regressionsFirst = events.toSorted((a, b) => +isRegression(b.finding) - +isRegression(a.finding));
   return groupsOf(regressionsFirst, isSameIncident, "all").map((group) => {
     const main = mostTelling(group);

@@ -1,5 +1,5 @@
 import { instanceKey, type LabeledUsage, levelsOf, type TimeGrid, type Usage } from "@hearth/analysis/usage";
-import { median } from "@hearth/analysis/statistics";
+import { mean, median, present } from "@hearth/analysis/statistics";
 
 import { ANOMALY } from "../thresholds.ts";
 
@@ -65,6 +65,18 @@ export function withoutWarmUps(
     for (let step = stepAt(startMs - ANOMALY.minRiseMs); step < end; step++) counts[step]!++;
   }
   return levels.map((level, step) => (counts[step]! >= ANOMALY.minShare * instanceCount ? NaN : level));
+}
+
+/**
+ * A warm-up fades within minutes. This tells whether a process that is too young to have outlived
+ * one has kept its level instead.
+ */
+export function holdsFirstLevel(levels: readonly number[], { stepMs }: TimeGrid): boolean {
+  const known = present(levels);
+  const half = known.length >> 1;
+  const isYoung =
+    half * stepMs >= ANOMALY.minRiseMs && known.length * stepMs <= ANOMALY.warmUpMs + 2 * ANOMALY.minRiseMs;
+  return isYoung && mean(known.slice(-half)) >= (1 - ANOMALY.minShare) * mean(known.slice(0, half));
 }
 
 export function byInstance(usages: readonly LabeledUsage[]): Map<string, LabeledUsage[]> {

@@ -11,7 +11,7 @@ import { HOUR_MS } from "@hearth/runtime/time-units";
 import type { ChangeEvent, MeasuredPeriod, Place } from "../changes/change-report.ts";
 import { ANOMALY } from "../thresholds.ts";
 import { type Candidate, factorChange, lineOf, mayRise, type Series } from "./candidates.ts";
-import { byInstance, currentLevelsOf, type Lifetime, withoutWarmUps } from "./lifetimes.ts";
+import { byInstance, currentLevelsOf, holdsFirstLevel, type Lifetime, withoutWarmUps } from "./lifetimes.ts";
 import { findBesideRoutines } from "./routines.ts";
 import { noiseOf } from "./shifts.ts";
 import { levelsDuring, meanDuring } from "./timeline.ts";
@@ -77,14 +77,16 @@ function instanceOf(
   const label = INSTANCE_LABELS.find((name) => parts[0]?.labels[name]) ?? "";
   const levels = currentLevelsOf(usage, grid, isGauge, isSparse ? lifetime : undefined);
   const startMs = grid.startMs + levels.findIndex(isKnown) * grid.stepMs;
+  const isNew = lifetime.startsMs[0]! <= startMs;
   return {
     ...kind,
     label,
     value: parts[0]?.labels[label] ?? "",
     intervalMs: usage.intervalMs,
     levels,
-    plainLevels: withoutWarmUps(levels, lifetime, grid),
-    isNew: lifetime.startsMs[0]! <= startMs,
+    plainLevels:
+      isNew && !isGauge && holdsFirstLevel(levels, grid) ? levels : withoutWarmUps(levels, lifetime, grid),
+    isNew,
     startMs,
     endMs: grid.startMs + (levels.findLastIndex(isKnown) + 1) * grid.stepMs,
     usualLevels: new Map(),

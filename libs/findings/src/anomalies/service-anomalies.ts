@@ -1,13 +1,13 @@
 /* Finds the anomalies of one service in each of its types and workloads. */
 import { isWaiting, type LabeledUsage, mergeUsage, type TimeGrid, type Usage } from "@hearth/analysis";
-import { mean, median, present, sum } from "@hearth/analysis/statistics";
+import { largest, mean, median, present, sum } from "@hearth/analysis/statistics";
 import { commonTypeId, isGauge } from "@hearth/labels/known-types";
 
 import type { ChangeEvent } from "../changes/change-report.ts";
 import type { Rollout } from "../changes/releases.ts";
 import { isPartOf, type Workload } from "../changes/workloads.ts";
 import { CPU_TIME, kindOf } from "../checked-types.ts";
-import { ANOMALY } from "../thresholds.ts";
+import { ANOMALY, MIN_SILENCE_MS } from "../thresholds.ts";
 import { withPlaces } from "./incidents.ts";
 import { byInstance, currentLevelsOf, type Lifetime, lifetimeOf, withoutWarmUps } from "./lifetimes.ts";
 import { findInEndpoints, findInInstances, type PlacedAnomaly } from "./places.ts";
@@ -39,6 +39,7 @@ export class ServiceAnomalies {
   readonly #defaultTypeId: string;
   readonly #load: readonly number[] | undefined;
   readonly #lifetime: Lifetime;
+  readonly #latest: Usage;
   readonly #instanceLifetimes: ReadonlyMap<string, Lifetime>;
 
   /**
@@ -51,6 +52,7 @@ export class ServiceAnomalies {
     this.#defaultTypeId = defaultTypeId;
     const byType = (all: readonly LabeledUsage[]) => Map.groupBy(all, (usage) => this.#typeOf(usage));
     this.#placesByType = { instances: byType(places.instances), endpoints: byType(places.endpoints) };
+    this.#latest = largest(usages, ({ lastMs }) => lastMs)!;
     const own = this.#lifetimeOf(usages, grid);
     const hasCpu = usages.some((usage) => kindOf(this.#typeOf(usage)) === CPU_TIME);
     this.#load = hasCpu ? own.levels : undefined;
@@ -125,6 +127,14 @@ export class ServiceAnomalies {
     };
     const weight = kind.isGauge ? 1 / this.#lifetime.instanceCount : 1;
     return withPlaces(events, anomalies, { stepMs: grid.stepMs, weight });
+  }
+
+  /** Returns when a workload sent its last profile, or undefined if it may still run at `nowMs`. */
+  stopOf({ usage, profileTypeId }: Subject, nowMs: number): number | undefined {
+    const { lastMs, intervalMs } = isWaiting(profileTypeId) ? this.#latest : usage;
+    // A profile arrives only after its interval, and a restart may take a few minutes.
+    const silenceMs = Math.max(2 * MIN_SILENCE_MS, 3 * intervalMs);
+    return nowMs - lastMs > silenceMs + intervalMs ? Math.ceil(lastMs + intervalMs) : undefined;
   }
 
   /** Returns a workload's total on the grid of its places. */

@@ -1,6 +1,6 @@
 /* Finds the anomalies and the lasting changes in the total of a service, or of one workload of it. */
 import type { ChangeEvent } from "../changes/change-report.ts";
-import { MAX_ROLLOUT_MS, type Rollout } from "../changes/releases.ts";
+import { isDuringRollout, MAX_ROLLOUT_MS, type Rollout } from "../changes/releases.ts";
 import { ANOMALY } from "../thresholds.ts";
 import { type Candidate, mayRise, type Series } from "./candidates.ts";
 import { findBesideRoutines } from "./routines.ts";
@@ -88,16 +88,21 @@ function followsLoad(
   return isGauge && after.level < ANOMALY.minFactor * expected;
 }
 
-/** Notes a release that arrived while the level moved, or shortly before. */
+/**
+ * Notes the release with which a shift began. The baseline then ends before it, because a new
+ * version's first profiles are often light, and would stand for that version's usual cost.
+ */
 function withRelease(event: ChangeEvent, { rollouts, grid }: Total): ChangeEvent {
   const { timeMs, before, after } = event;
-  const latestMs = (timeMs + after.startMs) / 2 + 2 * grid.stepMs;
-  const earliestMs = timeMs - (event.type === "spike" ? ANOMALY.warmUpMs : MAX_ROLLOUT_MS);
-  const release = rollouts.findLast(
-    (each) => each.release.timeMs >= earliestMs && each.release.timeMs < latestMs,
-  )?.release;
+  const release = rollouts.findLast((each) => isDuringRollout(timeMs, each, grid.stepMs))?.release;
   if (!release) return event;
   const isAtStart =
     release.timeMs >= before.endMs - grid.stepMs && release.timeMs <= after.startMs + grid.stepMs;
-  return { ...event, coincidingRelease: release, ...(isAtStart && { timeMs: release.timeMs }) };
+  const endMs = release.timeMs > before.startMs ? Math.min(before.endMs, release.timeMs) : before.endMs;
+  return {
+    ...event,
+    before: { ...before, endMs },
+    coincidingRelease: release,
+    ...(isAtStart && { timeMs: release.timeMs }),
+  };
 }

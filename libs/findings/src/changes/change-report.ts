@@ -68,7 +68,7 @@ export interface ChangeEvent {
   readonly workload?: string;
   /** They select the workload and the place among the service's series. */
   readonly matchers?: readonly string[];
-  /** The other profile types that show the same incident. */
+  /** The other profile types that rose at the same time, and in the same code. */
   readonly otherProfileTypeIds?: readonly string[];
 }
 

@@ -1,7 +1,13 @@
 import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage, versionLabelOf } from "@hearth/analysis";
 import { between, largest, mean } from "@hearth/analysis/statistics";
 
-import { MIN_ABSENCE_MS, MIN_ESTABLISHED_SHARE, MIN_SIDE_MS, MIN_SILENCE_MS } from "../thresholds.ts";
+import {
+  ANOMALY,
+  MIN_ABSENCE_MS,
+  MIN_ESTABLISHED_SHARE,
+  MIN_SIDE_MS,
+  MIN_SILENCE_MS,
+} from "../thresholds.ts";
 import type { Release } from "./change-report.ts";
 
 export interface Versions {
@@ -81,6 +87,17 @@ export function findVersions(
   const isNew = service.firstMs > grid.startMs + grid.stepMs + 2 * service.intervalMs && !service.isGauge;
   const initial = isNew ? periods.filter((period) => !isLater(period)) : [];
   return { label, periods, rollouts: [...rolloutsUnderWay(initial, label), ...rollouts] };
+}
+
+/** Returns how exactly the start of a change is known, in a line with steps of `stepMs`. */
+export function startToleranceMs(stepMs: number): number {
+  return Math.max(ANOMALY.minRiseMs + stepMs, 2 * stepMs);
+}
+
+/** Tells whether a change began while a release spread. */
+export function isDuringRollout(timeMs: number, { release, settledMs }: Rollout, stepMs: number): boolean {
+  const toleranceMs = startToleranceMs(stepMs);
+  return timeMs > release.timeMs - toleranceMs && timeMs <= settledMs + toleranceMs;
 }
 
 /** Orders versions that have run side by side from the start, if their numbers allow that. */

@@ -35,7 +35,7 @@ const REPEAT_PRIORITY = 2;
 export class CheckPlanner {
   readonly history: ServiceHistory;
   readonly records: readonly CheckRecord[];
-  readonly #due = new Map<string, DueCheck>();
+  readonly #due = new Map<string, DueCheck<RegressionCheck>>();
 
   constructor(history: ServiceHistory, records: readonly CheckRecord[]) {
     this.history = history;
@@ -43,7 +43,7 @@ export class CheckPlanner {
   }
 
   /** The checks that must run, because their result is missing or out of date. */
-  get due(): DueCheck[] {
+  get due(): DueCheck<RegressionCheck>[] {
     return [...this.#due.values()];
   }
 

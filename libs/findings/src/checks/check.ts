@@ -7,6 +7,7 @@
 import { type Drift, type Finding, withDetail, withPlace, withSummary } from "../regressions/finding.ts";
 import type { CheckedFinding, ComparedSelection, Release } from "../changes/change-report.ts";
 import type { WorkloadId } from "../changes/workloads.ts";
+import type { ChangeExplanation } from "../explanation.ts";
 import { describeCohort } from "../sides/choose-sides.ts";
 import type { Cohort } from "../sides/cohorts.ts";
 import type { Sides } from "../regressions/row-table.ts";
@@ -88,6 +89,21 @@ export interface ChangePoint {
 
 export type RegressionCheck = Comparison | Scan;
 
+/** Finds the code that has the rise of an anomaly, from its baseline (A) to its level (B). */
+export interface AnomalyCheck extends RecordKey, Sides<ComparedSelection> {
+  readonly type: "anomaly";
+  /** Whether side A consists of other instances, because those of side B are new. */
+  readonly isAgainstPeers: boolean;
+}
+
+export type AnomalyCode = Pick<ChangeExplanation, "callPath" | "line">;
+
+/** It stays in memory, because it is cheap to repeat and soon out of date. */
+export interface FinishedAnomalyCheck extends AnomalyCheck, AnomalyCode {
+  /** Whether some profiles or names could not be read, so that it will be repeated. */
+  readonly isIncomplete?: true | undefined;
+}
+
 /** Its sides are the ones that were compared, which can be narrower than the planned ones. */
 export interface FinishedComparison extends Comparison, Omit<Result, "a" | "b"> {
   readonly planned: Sides<Side>;
@@ -130,15 +146,15 @@ export interface ReleaseHistory extends RecordKey {
 }
 
 /** These records are kept from one plan to the next. */
-export type CheckRecord = FinishedComparison | Scan | Regression | ReleaseHistory;
+export type CheckRecord = FinishedComparison | Scan | Regression | ReleaseHistory | FinishedAnomalyCheck;
 
 export interface ServiceAndType {
   readonly serviceName: string;
   readonly profileTypeId: string;
 }
 
-export interface DueCheck extends ServiceAndType {
-  readonly check: RegressionCheck;
+export interface DueCheck<Check = RegressionCheck | AnomalyCheck> extends ServiceAndType {
+  readonly check: Check;
   /** Whether the check looks at an earlier time than a stored one, which it must not replace. */
   readonly isRetrospective: boolean;
   /** Checks with a lower number should run first. */

@@ -114,12 +114,24 @@ export const recordSchema: z.ZodType<CheckRecord> = z.discriminatedUnion("type",
   releaseHistory,
 ]);
 
+/** This adds the records that are never stored. */
+const knownSchema: z.ZodType<CheckRecord> = z.union([
+  recordSchema,
+  recordKey.extend({
+    ...explanation.omit({ amount: true }).shape,
+    type: z.literal("anomaly"),
+    a: selection,
+    b: selection,
+    isAgainstPeers: flag,
+  }),
+]);
+
 /** Decodes the record of each entry. An invalid one is left out, so that its check runs again. */
 export function withRecords<Entry extends { readonly json: string }>(
   entries: readonly Entry[],
 ): (Entry & { readonly record: CheckRecord })[] {
   return entries.flatMap((entry) => {
-    const record = decodeJson(entry.json, recordSchema);
+    const record = decodeJson(entry.json, knownSchema);
     return record ? { ...entry, record } : [];
   });
 }

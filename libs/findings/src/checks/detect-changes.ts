@@ -10,7 +10,7 @@ import { HOUR_MS, MINUTE_MS } from "@hearth/runtime/time-units";
 
 import { type TooEarly, tooEarly } from "../regressions/compare-aggregates.ts";
 import type { CheckedFinding, ChangeEvent, MeasuredPeriod, Release } from "../changes/change-report.ts";
-import { MAX_ROLLOUT_MS, type Rollout, type VersionPeriod } from "../changes/releases.ts";
+import { MAX_ROLLOUT_MS, type Rollout, startToleranceMs, type VersionPeriod } from "../changes/releases.ts";
 import { lengthOf, longestPauseMs, type TimeSpan } from "../sides/profiled-time.ts";
 import { MIN_SHARE_SHIFT, MIN_SIDE_MS } from "../thresholds.ts";
 import { planRelease, planStep, rolloutStagesOf, type StepChange } from "./plan-comparisons.ts";
@@ -218,15 +218,19 @@ function evaluate(
 
 function explains(history: ServiceHistory, rollout: Rollout, step: ChangeEvent): boolean {
   const { period } = rollout;
-  if (period.startMs >= step.after.endMs || period.endMs <= step.after.startMs) return false;
+  const isLate = period.startMs >= step.timeMs + startToleranceMs(history.grid.stepMs);
+  if (isLate || period.endMs <= step.after.startMs) return false;
   const arrives = rolloutStagesOf(history, rollout).some(
     (startMs) => Math.abs(startMs - step.timeMs) <= 2 * history.grid.stepMs,
   );
   return arrives || shareShift(history, period, step) >= MIN_SHARE_SHIFT;
 }
 
+/** Only the end of the baseline counts, because a version that arrived earlier ran without the step. */
 function shareShift(history: ServiceHistory, period: VersionPeriod, { before, after }: ChangeEvent): number {
-  return shareIn(history, period, after) - shareIn(history, period, before);
+  const lastMs = startToleranceMs(Math.max(history.grid.stepMs, history.usage.intervalMs));
+  const end = { ...before, startMs: Math.max(before.startMs, before.endMs - lastMs) };
+  return shareIn(history, period, after) - shareIn(history, period, end);
 }
 
 function shareIn(

@@ -42,6 +42,7 @@ export function recordId({ key, timeMs, program }: CheckRecord): string {
 function extentOf(record: CheckRecord): { startMs: number; endMs: number } {
   if (record.type === "scan") return { startMs: record.coveredFromMs, endMs: record.side.end };
   if (record.type === "lineage") return { startMs: record.links[0]!.a.start, endMs: record.timeMs };
+  if (record.type === "anomaly") return { startMs: record.a.start, endMs: record.b.end };
   const { a, b, planned } = record.type === "regression" ? record.check : record;
   return { startMs: Math.min(a.start, planned.a.start), endMs: Math.max(b.end, planned.b.end) };
 }

@@ -49,11 +49,14 @@ const MIN_OWN_CHANGE = 0.25;
 /** Compares the label values of two periods. `isSelected` says that a person chose the peak. */
 export function locatePeak(
   periods: PeakPeriods,
-  sides: Sides<TalliedSide>,
+  sides: Sides<Omit<TalliedSide, "endMs">>,
   isSelected: boolean,
 ): LocatedPeak {
   const { a, b } = mapSides(sides, ({ level }, key) => ({ ...periods[key], level }));
-  const labels = findLabelChanges(sides, periods.noise);
+  const labels = findLabelChanges(
+    mapSides(sides, (side, key) => ({ ...side, endMs: periods[key].endMs })),
+    periods.noise,
+  );
   const { z, change } = UNUSUAL[isSelected ? "selected" : "searched"];
   const size = isSelected ? Math.abs(b.level - a.level) : b.level - a.level;
   const isLarge = size > Math.max(z * periods.noise, change * a.level);

@@ -28,7 +28,10 @@ export interface TalliedSide {
   readonly level: number;
   /** The sum of all profiles, in the scale of the tallies. */
   readonly total: number;
-  readonly tallies: readonly Pick<LabelTally, "name" | "value" | "total" | "sharedCount">[];
+  readonly tallies: readonly Omit<LabelTally, "lastMs">[];
+  readonly endMs: number;
+  /** The time between two profiles of an instance. */
+  readonly intervalMs: number;
 }
 
 /** Some values of a label, with the part of each side's level that they have. */
@@ -80,7 +83,7 @@ export function findLabelChanges(given: Sides<TalliedSide>, noise: number): Labe
       ENDPOINT_LABELS.includes(name) ||
       FALLBACK_LABELS.includes(name) ||
       own.b.tallies.some((each) => each.sharedCount > 0);
-    const values = valuesOf(own);
+    const values = isSampleLabel || sides !== given ? valuesOf(own) : withArrivals(valuesOf(own), own);
     const costs = values.map(({ b }) => b).sort((x, y) => x - y);
     // The lower median stands for the peers. A value that has replaced all others is its own peer.
     const peer = costs[(values.length - 1) >> 1]!;
@@ -148,6 +151,31 @@ function valuesOf(sides: Sides<TalliedSide>): Group[] {
       return own && level * (own / total);
     }),
   }));
+}
+
+/**
+ * Corrects the usual cost of the versions and instances that arrived during side A. One that came
+ * at its very end is new. One that ran for a while like the others has only taken over their work,
+ * so it is expected to have its part of it.
+ */
+function withArrivals(values: Group[], sides: Sides<TalliedSide>): Group[] {
+  const { a, b } = sides;
+  const byValue = mapSides(sides, ({ tallies }) => Map.groupBy(tallies, ({ value }) => value));
+  const firstMsOf = (tallies: TalliedSide["tallies"]): number =>
+    tallies.reduce((first, { firstMs }) => Math.min(first, firstMs), Infinity);
+  const countOf = (tallies: TalliedSide["tallies"]): number => sum(tallies.map((each) => each.profileCount));
+  const counts = mapSides(sides, ({ tallies }) => countOf(tallies));
+  const openingMs = firstMsOf(a.tallies) + 2 * a.intervalMs;
+  const usual = sum(a.tallies.map(({ total }) => total)) * (a.level / a.total);
+  return values.map((group) => {
+    const own = mapSides(byValue, (tallies) => tallies.get(group.values[0]!) ?? []);
+    const firstMs = firstMsOf(own.a);
+    if (group.a === 0 || firstMs <= openingMs) return group;
+    if (firstMs > a.endMs - ANOMALY.minRiseMs) return { ...group, a: 0 };
+    const shares = mapSides(own, (tallies, key) => countOf(tallies) / counts[key]);
+    const ownExcess = (group.a / shares.a - usual) * shares.b;
+    return ownExcess < MIN_SHARE * (b.level - a.level) ? { ...group, a: usual * shares.b } : group;
+  });
 }
 
 /** Returns the value whose share grew most, then the first two together, and so on. */

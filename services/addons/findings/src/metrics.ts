@@ -11,7 +11,7 @@ export function checkMetrics(registry: MetricRegistry) {
   return registry.define({
     checks: counter(
       "query_frontend_regression_checks_total",
-      "Checks for regressions, by type (release, step, recovery or scan) and result (success or failure).",
+      "Checks for regressions, by type (release, step, recovery, drift, scan or anomaly) and result (success or failure).",
       ["type", "result"],
     ),
   });

@@ -34,7 +34,8 @@ export interface CheckContext extends CheckScope {
 
 export interface CheckResult extends FindingEntry {
   /**
-   * Whether the result may be stored: it is complete, and not `isRetrospective` (see `DueCheck`).
+   * Whether the result may be stored: it is complete, is not about an anomaly, and is not
+   * `isRetrospective` (see `DueCheck`).
    */
   readonly isStorable: boolean;
   /** Equal checks have the same key. */
@@ -134,7 +135,7 @@ export class CheckRunner implements AsyncDisposable {
     try {
       const { warning, ...outcome } = await runCheck(due, prefixes, call.detached(this.#stop.signal));
       const symbols = describeSymbols(outcome.usedIndexes);
-      const check = outcome.result.type === "scan" ? outcome.result : { ...outcome.result, ownCode, symbols };
+      const check = "finding" in outcome.result ? { ...outcome.result, ownCode, symbols } : outcome.result;
       const isIncomplete = warning !== undefined || undefined;
       const record = { ...encodeRecord(due, { ...check, isIncomplete }), symbols };
       const id = due.isRetrospective ? `${record.id} until ${record.endMs}` : record.id;
@@ -148,7 +149,7 @@ export class CheckRunner implements AsyncDisposable {
         lastDeletion,
         createdMs: clock.nowMs(),
         ownCode,
-        isStorable: !due.isRetrospective && warning === undefined,
+        isStorable: type !== "anomaly" && !due.isRetrospective && warning === undefined,
         warning,
         incompleteCount,
         expiresMs:

@@ -135,6 +135,7 @@ export function planChanges(
     options: {
       periodSteps,
       endMs: (period?.endMs ?? nowMs) + 1,
+      nowMs,
       profileTypeId: chosenType || CPU,
       matchers: selected.filter(narrowsService).map(formatMatcher).sort(),
       serviceName,

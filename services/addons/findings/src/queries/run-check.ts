@@ -10,9 +10,11 @@ import {
 import { isGauge } from "@hearth/analysis/usage";
 import { UnavailableError } from "@hearth/errors";
 import type {
+  AnomalyCheck,
   ComparedSelection,
   DueCheck,
   Finding,
+  FinishedAnomalyCheck,
   FinishedComparison,
   PlannedComparison,
   Scan,
@@ -32,12 +34,14 @@ import { runTask } from "../tasks/run-task.ts";
 const SCAN_STEP_MS = 5 * 60_000;
 
 export interface CheckOutcome {
-  readonly result: Scan | FinishedComparison;
+  readonly result: Scan | FinishedComparison | FinishedAnomalyCheck;
   /** See {@link FindingsCall.detached}. */
   readonly usedIndexes: ReadonlyMap<string, string>;
   /** Set if the result may change, for example because some frames have no names yet. */
   readonly warning: string | undefined;
 }
+
+type Selections = Record<"a" | "b", ComparedSelection>;
 
 interface Reader {
   readonly profileTypeId: string;
@@ -58,9 +62,20 @@ export async function runCheck(
   { call, usedIndexes }: ReturnType<FindingsCall["detached"]>,
 ): Promise<CheckOutcome> {
   const reader = { profileTypeId, prefixes, call };
-  const result = check.type === "scan" ? await runScan(reader, check) : await runComparison(reader, check);
+  const result = await run(reader, check);
   if (call.warnings.lacksProfiles) throw new UnavailableError(call.warnings.header!);
   return { result, usedIndexes, warning: call.warnings.header };
+}
+
+function run(reader: Reader, check: DueCheck["check"]): Promise<CheckOutcome["result"]> {
+  if (check.type === "anomaly") return runAnomalyCheck(reader, check);
+  return check.type === "scan" ? runScan(reader, check) : runComparison(reader, check);
+}
+
+async function runAnomalyCheck(reader: Reader, check: AnomalyCheck): Promise<FinishedAnomalyCheck> {
+  const { inputs, buffers } = await fetchSides(reader, check);
+  const task = { inputs, prefixes: reader.prefixes, isAgainstPeers: check.isAgainstPeers };
+  return { ...check, ...(await runTask(reader.call, "anomaly", task, buffers)) };
 }
 
 /** Searches one version for changes, in aggregates: sums by instance group and time bucket. */
@@ -94,18 +109,16 @@ async function runComparison(reader: Reader, plan: PlannedComparison): Promise<F
   return { ...finished, finding: await explainCollector(reader, finished) };
 }
 
-async function measure(
-  reader: Reader,
-  { a, b }: Record<"a" | "b", ComparedSelection>,
-  version?: string,
-): Promise<Finding> {
-  const { profileTypeId, prefixes, call } = reader;
+async function measure(reader: Reader, sides: Selections, version?: string): Promise<Finding> {
+  const { inputs, buffers } = await fetchSides(reader, sides);
+  return runTask(reader.call, "check", { inputs, prefixes: reader.prefixes, version }, buffers);
+}
+
+async function fetchSides(reader: Reader, { a, b }: Selections) {
+  const { profileTypeId, call } = reader;
   const query = { profileTypeId, a: selectionOf(reader, a), b: selectionOf(reader, b) };
   const inputs = await call.fetchComparison(query);
-  return runTask(call, "check", { inputs, prefixes, version }, [
-    ...inputs.a.aggregates,
-    ...inputs.b.aggregates,
-  ]);
+  return { inputs, buffers: [...inputs.a.aggregates, ...inputs.b.aggregates] };
 }
 
 /** If the garbage collector is a cause, the allocations of the same sides may tell why. */

@@ -11,13 +11,16 @@ import {
 import { isGauge, joinInstances, mergeUsage, rangeLevelOf } from "@hearth/analysis/usage";
 import {
   type Acceptance,
+  type AnomalyCode,
   type ChangeOptions,
   type ChangeReport,
   type CheckRecord,
   chooseSides,
   type ChosenSides,
+  compareAmounts,
   compareStatistics,
   type DueCheck,
+  explainDifference,
   type Finding,
   finishScan,
   markAccepted,
@@ -97,6 +100,12 @@ export interface MeasureTask {
   readonly version: string | undefined;
 }
 
+export interface AnomalyTask {
+  readonly inputs: ComparisonInputs;
+  readonly prefixes: readonly string[];
+  readonly isAgainstPeers: boolean;
+}
+
 export interface ScanTask extends OwnCodeHints {
   readonly scan: Scan;
   readonly aggregates: EncodedAggregates;
@@ -117,7 +126,7 @@ export function detectChanges(task: DetectionTask, limit: ResponseLimit): Detect
     );
   const accepted = Map.groupBy(task.acceptances, ({ serviceName }) => serviceName);
   const acceptedVersions = (name: string) => new Set(accepted.get(name)?.map(({ version }) => version));
-  const { report, due, regressions, latestReleaseMs } = reportChanges(
+  const { report, regressions, latestReleaseMs, ...checks } = reportChanges(
     decodeUsage(usage).groups,
     {
       ...options,
@@ -129,6 +138,9 @@ export function detectChanges(task: DetectionTask, limit: ResponseLimit): Detect
     },
     recordsOf,
   );
+  const due = format
+    ? [...checks.due, ...checks.dueForReport].sort((a, b) => a.priority - b.priority)
+    : checks.due;
   const replacedEbpf = Array.from(task.replaced ?? [], ([serviceName, preferredService]) => ({
     serviceName,
     preferredService,
@@ -226,6 +238,13 @@ export function measurePair({ inputs, ...options }: MeasureTask): Finding {
     compareStatistics(decodeComparison(inputs), { ...options, profileTypeId, application }).overall.finding ??
     NO_SAMPLES
   );
+}
+
+export function findCodeOfAnomaly({ inputs, prefixes, isAgainstPeers }: AnomalyTask): AnomalyCode {
+  const { profileTypeId, application } = inputs;
+  const difference = compareAmounts(decodeComparison(inputs, isAgainstPeers), { prefixes, application });
+  const { amount: _, ...code } = explainDifference(difference, { profileTypeId });
+  return code;
 }
 
 export function scanAggregates({ scan, aggregates, ...options }: ScanTask): Scan {

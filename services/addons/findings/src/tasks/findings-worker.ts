@@ -10,6 +10,7 @@ import {
   chooseSidesOf,
   detectChanges,
   type DetectionTask,
+  findCodeOfAnomaly,
   hashLabelSetsByService,
   measurePair,
   scanAggregates,
@@ -45,6 +46,8 @@ export const sides = workerTask(chooseSidesOf);
 export const peak = workerTask(locatePeakIn);
 
 export const check = workerTask(measurePair);
+
+export const anomaly = workerTask(findCodeOfAnomaly);
 
 export const scan = workerTask(scanAggregates);
 

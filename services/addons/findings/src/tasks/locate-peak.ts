@@ -18,7 +18,8 @@ export function locatePeakIn({ profileTypeId, periods, a, b, isSelected }: PeakT
   const sideOf = (reports: TalliedReports) => {
     const { groups, tallies } = decodeUsage(reports);
     const usage = mergeUsage(groups, reports.grid);
-    return { tallies, total: usage.total, level: rangeLevelOf(usage, reports, isGauge(profileTypeId)) };
+    const level = rangeLevelOf(usage, reports, isGauge(profileTypeId));
+    return { tallies, total: usage.total, level, intervalMs: usage.intervalMs };
   };
   return locatePeak(periods, { a: sideOf(a), b: sideOf(b) }, isSelected);
 }

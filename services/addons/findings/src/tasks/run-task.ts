@@ -9,7 +9,7 @@ type Tasks = typeof tasks;
 export const FINDINGS_TASKS: TaskModule = {
   entry: new URL("findings-worker.ts", import.meta.url),
   // Tasks that only add up columns take less than those that build further trees from them.
-  memoryPerByte: { compare: 5, detect: 5, check: 5, scan: 5, explain: 15 },
+  memoryPerByte: { compare: 5, detect: 5, check: 5, anomaly: 5, scan: 5, explain: 15 },
   flatTasks: ["detect"],
 };
 

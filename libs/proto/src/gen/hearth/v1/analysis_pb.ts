@@ -1879,7 +1879,7 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
   finding?: Finding | undefined;
 
   /**
-   * A release that arrived at about the same time, but is not known to be responsible.
+   * A release with which the change began, but which is not known to be responsible.
    *
    * @generated from field: hearth.v1.Release coinciding_release = 9;
    */
@@ -1921,7 +1921,7 @@ export type ChangeEvent = Message<"hearth.v1.ChangeEvent"> & {
   matchers: string[];
 
   /**
-   * The other profile types that show the same incident.
+   * The other profile types that rose at the same time, and in the same code.
    *
    * @generated from field: repeated string other_profile_type_ids = 15;
    */

@@ -18,6 +18,7 @@ import {
 } from "./harness/index.ts";
 import { startProxy } from "./harness/proxy.ts";
 import { openScreen, SCREEN_NAMES } from "./harness/screens.ts";
+import { choose, paramOf } from "./page-actions.ts";
 
 const START_TIMEOUT_MS = 120_000;
 
@@ -60,11 +61,38 @@ describe("with multi-tenancy and -server.path-prefix", () => {
     await expectOnlyService(page, "cart");
     await page.reload();
     await expectOnlyService(page, "cart");
-    expect(page.url()).not.toContain("acme");
 
-    await page.getByRole("button", { name: "Tenant acme" }).click();
+    const otherTab = await page.context().newPage();
+    await otherTab.goto("./");
+    await otherTab.getByRole("button", { name: "Tenant acme" }).click();
+    await enterTenant(otherTab, "globex");
+    await expectOnlyService(otherTab, "ledger");
+
+    await page.bringToFront();
+    await page.reload();
+    await expectOnlyService(page, "cart");
+    await choose(page, "cart");
+    await choose(page, "Copy link");
+    expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("tenant=acme");
+  });
+
+  nightlyTest("Back returns to the tenant from before a switch", async (ui) => {
+    const page = await ui.open("?tenant=acme", { server });
+    await choose(page, "Server");
+    await choose(page, "Tenant acme");
     await enterTenant(page, "globex");
-    await expectOnlyService(page, "ledger");
+    await page.getByRole("button", { name: "Tenant globex" }).waitFor();
+    await page.goBack();
+    await expectOnlyService(page, "cart");
+    expect(paramOf(page, "tenant")).toBe("acme");
+  });
+
+  nightlyTest("the page of deletions keeps its tenant in its URL too", async (ui) => {
+    const page = await ui.open("deletions?tenant=acme", { server });
+    await choose(page, "Tenant acme");
+    await enterTenant(page, "globex");
+    await page.getByRole("button", { name: "Tenant globex" }).waitFor();
+    expect(page.url()).toBe(`${server.url}/deletions?tenant=globex`);
   });
 
   nightlyTest("the page explains an invalid tenant header", async (ui) => {
@@ -76,9 +104,11 @@ describe("with multi-tenancy and -server.path-prefix", () => {
   nightlyTest("an authenticating proxy chooses the tenant without a dialog", async (ui) => {
     const proxy = ui.use(await startProxy(started.url, { authenticates: true }));
     const context = { httpCredentials: { username: "globex", password: "secret" } };
-    const page = await ui.open("hearth/", { server: proxy, context });
+    const page = await ui.open("hearth/?tenant=acme", { server: proxy, context });
     await expectOnlyService(page, "ledger");
     expect(await page.getByRole("button", { name: /tenant/iu }).count()).toBe(0);
+    await page.getByText("The link is for the tenant acme, but you can only see globex.").waitFor();
+    expect(paramOf(page, "tenant")).toBe("globex");
 
     await page.getByRole("table").getByRole("link", { name: "ledger" }).click();
     await page.getByText("book.(*Book).Post").first().waitFor();

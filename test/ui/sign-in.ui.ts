@@ -115,7 +115,7 @@ browserTest("OIDC leads back to the link and to the user's tenants, and a code w
   const request = page.waitForRequest(/oidc-callback\?/u);
   await signInAtProvider(ui, page, "ann");
   await flameGraph(page).waitFor();
-  expect(page.url()).toBe(`${server.url}/${LINK}`);
+  expect(page.url()).toBe(`${server.url}/${LINK}&tenant=shop`);
   expect(await page.locator(".owners > button").isEnabled()).toBe(true);
   expect(await page.context().cookies(page.url())).toMatchObject([
     { name: "hearth_session", path: "/tools/hearth", httpOnly: true, sameSite: "Lax" },
@@ -162,6 +162,9 @@ browserTest("a reader sees only what the role allows, and copies no secret", asy
   // The proxy runs in this process, so the command must not block it.
   const env = { ...process.env, HEARTH_TOKEN: testToken("reader") };
   expect((await promisify(exec)(command, { env })).stdout).toContain("Cart.buy");
+
+  // The token implies the tenant here, but that of somebody who gets the link may not.
+  expect(page.url()).toContain("tenant=shop");
 
   await page.goto("status");
   await page.getByText("its agent may lack a valid token").waitFor();
@@ -264,5 +267,5 @@ nightlyTest("revoking a token ends its session in an open page, which comes back
   await signIn(page, "leaver");
   await page.getByText("This token is unknown or has been revoked").waitFor();
   await signIn(page, "reader");
-  await eventually(async () => expect(page.url()).toBe(`${server.url}/status?from=now-2h`));
+  await eventually(async () => expect(page.url()).toBe(`${server.url}/status?from=now-2h&tenant=shop`));
 });

@@ -18,6 +18,7 @@ import "./time/use-fitted-range.ts";
 import { render } from "preact";
 
 import { startRouter } from "./address/router.ts";
+import { followLinkedTenant } from "./api/config.ts";
 import { session } from "./api/session.ts";
 import { App } from "./app/app.tsx";
 import { startTheme, startTimeZone } from "./browser/preferences.ts";
@@ -30,6 +31,7 @@ startTheme();
 startTimeZone();
 returnFromGitHub();
 startRouter();
+followLinkedTenant();
 advanceNowBetweenViews();
 acceptDroppedFiles();
 render(<App />, document.body);

@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 
 import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import { QuerierService } from "@hearth/proto/querier/v1";
+import { Server } from "@hearth/reports";
 import { describe, expect, it } from "@jest/globals";
 
 import { openAgent } from "./open-agent.ts";
@@ -43,6 +44,18 @@ it.each([
   const api = new ServerApi({ url, tenant: "", token: "" }, "read", refuse);
   const message = await api.get("ready", new AbortController().signal).catch(String);
   expect(String(message).includes("-server.http-listen-address")).toBe(isNamed);
+});
+
+it.each([
+  { given: "", headers: { "x-hearth-tenant": "acme" }, want: "http://hearth/?tenant=acme" },
+  { given: "acme", headers: {}, want: "http://hearth/?tenant=acme" },
+  { given: "", headers: {}, want: "http://hearth/" },
+])("links name the tenant that has responded: %j", async ({ given, headers, want }) => {
+  const address = { url: "http://hearth", tenant: given, token: "t" };
+  const api = new ServerApi(address, "read", async () => new Response("", { headers }));
+  const { signal } = new AbortController();
+  await api.get("path", signal);
+  expect(new Server(api, address, signal).link("services")).toBe(want);
 });
 
 it("follows no redirect", async () => {

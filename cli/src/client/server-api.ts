@@ -68,6 +68,7 @@ export class ServerApi implements ApiClient {
   readonly estimates: EstimateWarning[] = [];
   /** Whether to ask for exact results, rather than estimates from a subset of the samples. */
   isExact = false;
+  servedTenant: string | undefined;
   /** If this is set, the server is asked for its query plans, which are collected here. */
   explanations: ExplainedCall[] | undefined;
   readonly #role: string;
@@ -182,6 +183,7 @@ export class ServerApi implements ApiClient {
             accessAdvice(rejection, { role: this.#role, token, skippedTokenVariable }),
           );
     }
+    this.servedTenant = response.headers.get("x-hearth-tenant") ?? this.servedTenant;
     const { warning, estimate } = readWarnings(response.headers);
     if (warning) this.warnings.add(warning);
     if (estimate) this.estimates.push(estimate);

@@ -27,6 +27,8 @@ export interface ApiClient {
   readonly estimates: EstimateWarning[];
   /** Whether further calls ask for exact results instead of allowing such estimates. */
   isExact: boolean;
+  /** The tenant that the server has responded for. A token or a proxy may have chosen it. */
+  readonly servedTenant?: string | undefined;
 }
 
 /** Where people find the UI. */
@@ -91,7 +93,8 @@ export class Server {
   }
 
   link(view: View, params: Params = {}): string {
-    const { url, tenant } = this.#site;
+    const { url } = this.#site;
+    const tenant = this.api.servedTenant ?? this.#site.tenant;
     const exact = this.api.isExact ? 1 : "";
     return url.replace(/(?<!\/)\/+$/u, "") + formatAddress(view, { ...params, exact, tenant }).slice(1);
   }

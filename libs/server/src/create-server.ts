@@ -190,6 +190,9 @@ export class HearthServer implements AsyncDisposable {
       // Nearly every response depends on the tenant, which shared caches know nothing about.
       // Routes with public content replace this header.
       if (deps.callers) response.setHeader("cache-control", "private, no-store");
+      // A token or a proxy may have chosen the tenant, and the command needs it for its links.
+      if (callers.multitenancyEnabled && caller.tenants.length === 1)
+        response.setHeader("x-hearth-tenant", caller.tenants[0]!);
       if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
       return (
         admit({ request, response, caller, route: routeOptions.url }) &&

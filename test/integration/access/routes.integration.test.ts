@@ -292,6 +292,19 @@ describe("a guarded server", () => {
     TIMEOUT_MS,
   );
 
+  it.each([
+    { token: "read", want: TENANT },
+    { token: "wrong", want: null },
+  ])("names the tenant that the token $token implies: $want", async ({ token, want }) => {
+    const response = await fetch(`${server.urls.client}/querier.v1.QuerierService/ProfileTypes`, {
+      method: "POST",
+      headers: { ...bearer(token), "content-type": "application/json" },
+      body: "{}",
+    });
+    await response.text();
+    expect(response.headers.get("x-hearth-tenant")).toBe(want);
+  });
+
   it(
     "ends the streams of a revoked token, and survives a broken file",
     async () => {

@@ -13,7 +13,8 @@ import {
 } from "@hearth/reports/text/time-range";
 import fc from "fast-check";
 
-import { translatePyroscopeLink } from "./external-links.ts";
+import { translatePyroscopeLink, translateSpanLink } from "./external-links.ts";
+import { currentAddress, linkTo } from "./router.ts";
 import { editableTime } from "../controls/edited-time.ts";
 
 const NOW_MS = new Date(2026, 1, 10, 19).getTime();
@@ -47,6 +48,25 @@ describe("URLs", () => {
     expect(decodeURIComponent(translatePyroscopeLink(path, parseAddress(path, search)) ?? "unchanged")).toBe(
       want,
     );
+  });
+
+  it.each([
+    ["explore", 'query=t{service_name="x"}'],
+    ["explore", "query=t{}"],
+    ["comparison", 'query=t{service_name="x"}'],
+    ["", "span_id=00f067aa0ba902b7"],
+    ["", "span_id=00f067aa0ba902b7&service=x"],
+  ])("keep their tenant when /%s?%s is translated", (path, search) => {
+    const address = parseAddress(path, `${search}&tenant=acme`);
+    expect(translatePyroscopeLink(path, address) ?? translateSpanLink(address)).toContain("tenant=acme");
+  });
+
+  it("keep their tenant and time range from view to view", () => {
+    const before = currentAddress.value;
+    currentAddress.set(parseAddress("service", "service=x&from=now-1h&tenant=acme"));
+    const link = linkTo("functions");
+    currentAddress.set(before);
+    expect(link).toBe("./functions?from=now-1h&tenant=acme");
   });
 
   it.each([

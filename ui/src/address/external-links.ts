@@ -9,15 +9,15 @@ export const PYROSCOPE_PATHS: readonly string[] = ["explore", "comparison", "com
 /** Returns our equivalent of a link to Pyroscope's UI, or undefined for any other link. */
 export function translatePyroscopeLink(path: string, { get }: Address): string | undefined {
   if (!PYROSCOPE_PATHS.includes(path) && !(path === "" && get("query"))) return undefined;
-  const time = { from: get("from"), to: get("until", get("to")) };
+  const scope = { from: get("from"), to: get("until", get("to")), tenant: get("tenant") };
   if (!path.startsWith("comparison")) {
     const { service, type, filters } = splitQuery(get("query"));
     return service
-      ? formatAddress("service", { service, type, q: filters, by: get("groupBy"), ...time })
+      ? formatAddress("service", { service, type, q: filters, by: get("groupBy"), ...scope })
       : formatAddress("services", {
           type,
           find: findId(parseFilters(filters).filters, SPAN_LABELS)?.value,
-          ...time,
+          ...scope,
         });
   }
   const left = splitQuery(get("leftQuery", get("query")));
@@ -30,7 +30,7 @@ export function translatePyroscopeLink(path: string, { get }: Address): string |
     ato: get("leftUntil"),
     bfrom: get("rightFrom"),
     bto: get("rightUntil"),
-    ...time,
+    ...scope,
   });
 }
 
@@ -45,7 +45,8 @@ export function translateSpanLink({ params, get }: Address): string | undefined 
   const text = spanId || traceId;
   if (!get("service")) {
     const find = text || findId(filters, SPAN_LABELS)?.value;
-    return find ? formatAddress("services", { from: get("from"), to: get("to"), find }) : undefined;
+    const scope = { from: get("from"), to: get("to"), tenant: get("tenant") };
+    return find ? formatAddress("services", { find, ...scope }) : undefined;
   }
   if (!text) return undefined;
   // The server explains what is wrong with an invalid ID.

@@ -1,5 +1,6 @@
 import {
   formatAddress,
+  formatQuery,
   parseAddress,
   viewAt,
   type Address,
@@ -38,10 +39,10 @@ export function wantsExact({ get } = currentAddress.value): boolean {
   return get("exact") === "1";
 }
 
-/** Returns a link to a view. The link keeps the current time range and drops other parameters. */
+/** Returns a link to a view. It keeps the tenant and the time range, and drops other parameters. */
 export function linkTo(view: View, params: Params = {}): string {
   const { get } = currentAddress.value;
-  return formatAddress(view, { from: get("from"), to: get("to"), ...params });
+  return formatAddress(view, { from: get("from"), to: get("to"), ...params, tenant: get("tenant") });
 }
 
 /** Returns a link to the current view, with some parameters changed. */
@@ -52,6 +53,19 @@ export function linkWith(changes: Params): string {
 
 export function setParams(changes: Params, options?: NavigateOptions): void {
   navigate(linkWith(changes), options);
+}
+
+/** Returns the tenant that the URL names. It works on the operator pages too, which have no view. */
+export function linkedTenant(): string {
+  return parseAddress("", location.search).get("tenant");
+}
+
+/** Names the tenant in the URL of a view or an operator page, without adding a history entry. */
+export function setLinkedTenant(tenant: string): void {
+  if (tenant === linkedTenant()) return;
+  const url = new URL(location.href);
+  url.search = formatQuery({ ...parseAddress("", url.search).params, tenant });
+  navigate(url.href, { replace: true });
 }
 
 export function navigate(link: string, { replace = false }: NavigateOptions = {}): void {

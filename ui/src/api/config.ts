@@ -1,4 +1,4 @@
-import { currentAddress, setParams } from "../address/router.ts";
+import { currentAddress, linkedTenant, setLinkedTenant } from "../address/router.ts";
 import { readPreference, writePreference } from "../browser/preferences.ts";
 import { Store, useStore } from "../browser/store.ts";
 import { chosenTenant, request } from "./http.ts";
@@ -13,6 +13,9 @@ const config = new Store<UiConfig>({
   maxQueryLookbackMs: 0,
 });
 
+/** Says that the link named another tenant than the one that the server or a proxy has set. */
+export const tenantMismatch = new Store("");
+
 /** Returns the tenant and its limits. They are loaded before any view is shown. */
 export function useConfig(): UiConfig {
   return useStore(config);
@@ -26,22 +29,39 @@ export function may(role: UiRole): boolean {
 /**
  * Loads the configuration. The first request names no tenant, so a tenant in the response must have
  * been set by the server or a proxy. If the response has no tenant, we fall back to the tenant that
- * the link names, as that of an alert does, or else to the one that the user chose last time.
+ * the URL names, or else to the one that the user chose last time, perhaps in another tab.
+ * Afterwards, the URL names the tenant, so that a reload or a copy of it shows the same profiles.
  *
  * @param role - what the page needs. A user who has it in only one tenant doesn't have to choose.
  */
 export async function loadConfig(role: UiRole): Promise<UiConfig> {
   config.set(takePageConfig() ?? (await fetchConfig(chosenTenant.value)));
   const { tenant } = config.value;
-  const linked = takeLinkedTenant();
+  const linked = linkedTenant();
   const offered = tenantsWith(role);
   // The last choice may have been made by somebody else who uses this browser.
   const last = readPreference("tenant") ?? "";
-  const wanted = linked ?? (offered?.length === 1 ? offered[0] : hasRole(role, last) && last);
+  const wanted = linked || (offered?.length === 1 ? offered[0] : hasRole(role, last) && last);
   // The server defaults to a user's only tenant, but a link to another tenant must not show it.
   if (wanted && (!tenant || (offered && linked && linked !== tenant)))
     await chooseTenant(wanted).catch(() => undefined);
+  const shown = shownTenant();
+  if (shown && linked && linked !== shown && !chosenTenant.value)
+    tenantMismatch.set(`The link is for the tenant ${linked}, but you can only see ${shown}.`);
+  if (shown) setLinkedTenant(shown);
   return config.value;
+}
+
+/** Switches the tenant when the URL does, as when the user goes back to before a switch. */
+export function followLinkedTenant(): void {
+  currentAddress.subscribe(() => {
+    const [linked, shown] = [linkedTenant(), shownTenant()];
+    if (!shown || linked === shown) return;
+    if (!linked || !chosenTenant.value) return setLinkedTenant(shown);
+    // The header changes at once, so that no query of the new URL goes to the previous tenant.
+    chosenTenant.set(linked);
+    invalidateQueries();
+  });
 }
 
 /** @throws {ApiError} if the server rejects the name. The previous tenant then stays in use. */
@@ -51,6 +71,13 @@ export async function chooseTenant(tenant: string): Promise<void> {
   chosenTenant.set(tenant);
   writePreference("tenant", tenant);
   config.set(next);
+  setLinkedTenant(tenant);
+}
+
+/** Returns the tenant that the URL must name, or "" if there is none yet or multi-tenancy is off. */
+function shownTenant(): string {
+  const { multitenancyEnabled, tenant } = config.value;
+  return chosenTenant.value || (multitenancyEnabled ? tenant : "");
 }
 
 /** Returns the configuration that came with the page, but only once, because it can go stale. */
@@ -59,14 +86,6 @@ function takePageConfig(): UiConfig | undefined {
   const json = dataset["config"];
   delete dataset["config"];
   return json ? (JSON.parse(json) as UiConfig) : undefined;
-}
-
-/** Removes the tenant from the URL, so that a reload does not undo the user's next choice. */
-function takeLinkedTenant(): string | undefined {
-  const { get } = currentAddress.value;
-  if (!get("tenant")) return undefined;
-  setParams({ tenant: "" }, { replace: true });
-  return get("tenant");
 }
 
 /** @param named - the tenant to ask for, or "" to let the server or a proxy decide. */

@@ -3,13 +3,14 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { linkTo, linkWith, useAddress } from "../address/router.ts";
-import { useConfig } from "../api/config.ts";
+import { tenantMismatch, useConfig } from "../api/config.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
 import { hasRole, session } from "../api/session.ts";
 import { invalidateQueries } from "../api/use-query.ts";
 import { useIsPhone } from "../browser/layout.ts";
 import { toggleTheme, useTheme } from "../browser/preferences.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
+import { useStore } from "../browser/store.ts";
 import { Dialog } from "../controls/dialog.tsx";
 import { Icon, IconButton } from "../controls/icon.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
@@ -36,36 +37,50 @@ export function Header(): VNode {
   const isPhone = useIsPhone();
   const compared = { service: get("service"), type: get("type") };
   return (
-    <header class="top">
-      <a class="brand" href={linkTo("services")} aria-label="Hearth">
-        <span>Hearth</span>
-      </a>
-      <nav aria-label="Views">
-        {TABS.map((tab) => (
-          <a
-            key={tab}
-            class="tab"
-            href={linkTo(tab, tab === "compare" ? compared : {})}
-            aria-current={tab === currentTab ? "page" : undefined}
-          >
-            {tab === "file" && isPhone ? "File" : VIEWS[tab].title}
-          </a>
-        ))}
-      </nav>
-      <div class="top-tools">
-        <TenantButton need="read" />
-        {hasTime && <TimeControl />}
-        {hasTime && <IconButton icon="refresh" label="Refresh" onClick={refresh} />}
-        {hasTime && <CopyLinkButton />}
-        {session.value && <Account />}
-      </div>
-      <HelpButton />
-      <IconButton
-        icon="sun"
-        label={`Switch to the ${useTheme() === "dark" ? "light" : "dark"} theme`}
-        onClick={toggleTheme}
-      />
-    </header>
+    <>
+      <header class="top">
+        <a class="brand" href={linkTo("services")} aria-label="Hearth">
+          <span>Hearth</span>
+        </a>
+        <nav aria-label="Views">
+          {TABS.map((tab) => (
+            <a
+              key={tab}
+              class="tab"
+              href={linkTo(tab, tab === "compare" ? compared : {})}
+              aria-current={tab === currentTab ? "page" : undefined}
+            >
+              {tab === "file" && isPhone ? "File" : VIEWS[tab].title}
+            </a>
+          ))}
+        </nav>
+        <div class="top-tools">
+          <TenantButton need="read" />
+          {hasTime && <TimeControl />}
+          {hasTime && <IconButton icon="refresh" label="Refresh" onClick={refresh} />}
+          {hasTime && <CopyLinkButton />}
+          {session.value && <Account />}
+        </div>
+        <HelpButton />
+        <IconButton
+          icon="sun"
+          label={`Switch to the ${useTheme() === "dark" ? "light" : "dark"} theme`}
+          onClick={toggleTheme}
+        />
+      </header>
+      <TenantMismatch />
+    </>
+  );
+}
+
+function TenantMismatch(): VNode | null {
+  const text = useStore(tenantMismatch);
+  if (!text) return null;
+  return (
+    <div class="server-warning" role="alert">
+      <p class="grow">{text}</p>
+      <IconButton icon="close" label="Dismiss the warning" onClick={() => tenantMismatch.set("")} />
+    </div>
   );
 }
 

@@ -36,3 +36,8 @@ describe.each(['"', "`", '\\"', "\\", '\n"', '"`'])("a name with %j", (end) => {
     expect(text.replaceAll(QUOTED, "")).not.toContain("OBEY");
   });
 });
+
+it("a link that is too long keeps its tenant", () => {
+  const link = `http://hearth/service?fn=${"x".repeat(999)}&tenant=acme`;
+  expect(plainText({ blocks: [], link }, [])).toBe("\nUI: http://hearth/service?tenant=acme");
+});

@@ -1,4 +1,5 @@
 import { message, omittedRows, renderText, type Block, type Report, type Style } from "../report.ts";
+import { formatQuery, parseAddress } from "../text/address.ts";
 
 /** A result becomes part of an AI assistant's limited context, so it must be small. */
 export const MAX_RESULT_BYTES = 4000;
@@ -30,16 +31,20 @@ export function plainText(
       .map((warning) =>
         cut(`Warning: ${renderText(message(elided(warning, MAX_WARNING_LENGTH)), STYLE)}`, MAX_WORDS_BYTES),
       ),
-    // A link with a huge name in it still leads to the right page without its parameters.
-    ...(link === undefined
-      ? []
-      : [`UI: ${sizeOf(link) > MAX_LINK_BYTES ? cut(link.split("?")[0]!, MAX_LINK_BYTES) : link}`]),
+    ...(link === undefined ? [] : [`UI: ${shortLink(link)}`]),
   ];
   const availableBytes = MAX_RESULT_BYTES - sizeOf(["", ...end].join("\n"));
   const bodyWith = (maxRows: number): string => blocks.map((block) => blockText(block, maxRows)).join("\n");
   let maxRows = Math.max(1, ...blocks.map((block) => (block.type === "table" ? block.rows.length : 0)));
   while (maxRows > 1 && sizeOf(bodyWith(maxRows)) > availableBytes) maxRows = Math.floor(0.8 * maxRows);
   return [cut(bodyWith(maxRows), availableBytes), ...end].join("\n");
+}
+
+/** A link with a huge name in it still leads to the right page and tenant without its other parameters. */
+function shortLink(link: string): string {
+  if (sizeOf(link) <= MAX_LINK_BYTES) return link;
+  const [page = "", search = ""] = link.split("?");
+  return cut(page + formatQuery({ tenant: parseAddress("", search).get("tenant") }), MAX_LINK_BYTES);
 }
 
 function blockText(block: Block, maxRows: number): string {

@@ -33,9 +33,14 @@ export function parseAddress(path: string, search: string): Address {
 
 /** Returns a URL that is relative to the base path. */
 export function formatAddress(view: View, params: Params): string {
+  return `./${VIEW_PATHS[view]}${formatQuery(params)}`;
+}
+
+/** Returns a query string with its question mark, or an empty string if no parameter has a value. */
+export function formatQuery(params: Params): string {
   const search = new URLSearchParams();
   for (const [name, value = ""] of Object.entries(params)) if (value !== "") search.set(name, String(value));
   // Unescape `:`, `,`, `/`, `@` and `~`. They are legal in a query string, and easier to read.
   const query = search.toString().replaceAll(/%(?:3A|2C|2F|40|7E)/gu, decodeURIComponent);
-  return `./${VIEW_PATHS[view]}${query && "?"}${query}`;
+  return query && `?${query}`;
 }

@@ -6,7 +6,6 @@ import { linkTo, linkWith, useAddress } from "../address/router.ts";
 import { tenantMismatch, useConfig } from "../api/config.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
 import { hasRole, session } from "../api/session.ts";
-import { invalidateQueries } from "../api/use-query.ts";
 import { useIsPhone } from "../browser/layout.ts";
 import { toggleTheme, useTheme } from "../browser/preferences.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
@@ -16,7 +15,7 @@ import { Icon, IconButton } from "../controls/icon.tsx";
 import { onDemand } from "../controls/on-demand.tsx";
 import { TimePicker } from "../controls/time-picker.tsx";
 import { copyText } from "../controls/toast.tsx";
-import { advanceNow, setTimeRange, useNow, useRangeText } from "../time/use-time-range.ts";
+import { refresh, setTimeRange, useNow, useRangeText } from "../time/use-time-range.ts";
 import { TenantButton } from "./tenant.tsx";
 import { VIEWS } from "./views.ts";
 
@@ -31,8 +30,9 @@ const Help = onDemand(async () => (await import("./help.tsx")).Help);
 export function Header(): VNode {
   const { view, get } = useAddress();
   const { tenant } = useConfig();
-  const hasProfiles = useProfileStats()?.hasProfiles ?? true;
-  const hasTime = VIEWS[view].usesTimeRange && hasProfiles && hasRole("read", tenant);
+  // Only the start page notices the first profile by itself. The other views need Refresh for that.
+  const isWaiting = useProfileStats()?.hasProfiles === false && view === "services";
+  const hasTime = VIEWS[view].usesTimeRange && !isWaiting && hasRole("read", tenant);
   const currentTab = view === "service" ? "services" : view;
   const isPhone = useIsPhone();
   const compared = { service: get("service"), type: get("type") };
@@ -139,11 +139,6 @@ function CopyLinkButton(): VNode {
       <span class="hide-medium">Copy link</span>
     </button>
   );
-}
-
-function refresh(): void {
-  advanceNow();
-  invalidateQueries();
 }
 
 function HelpButton(): VNode {

@@ -3,6 +3,7 @@ import { defaultFrom, resolveRange, type RangeText, type TimeRange } from "@hear
 import { currentAddress, setParams, useAddress } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
+import { invalidateQueries } from "../api/use-query.ts";
 import { nowMs } from "../browser/clock.ts";
 import { Store, useStore } from "../browser/store.ts";
 
@@ -26,11 +27,21 @@ export function advanceNow(): void {
   frozenNowMs.set(nowMs());
 }
 
+/** Moves `now` to the present, and loads everything on the screen again. */
+export function refresh(): void {
+  advanceNow();
+  invalidateQueries();
+}
+
 export function advanceNowBetweenViews(): void {
   let { view } = currentAddress.value;
   currentAddress.subscribe(() => {
-    if (view !== currentAddress.value.view && nowMs() - frozenNowMs.value > MAX_NOW_AGE_MS) advanceNow();
+    const previous = view;
     view = currentAddress.value.view;
+    if (view === previous) return;
+    // The Server view is live, so it shows profiles that are newer than `now` and any cached result.
+    if (previous === "status") refresh();
+    else if (nowMs() - frozenNowMs.value > MAX_NOW_AGE_MS) advanceNow();
   });
 }
 

@@ -30,6 +30,8 @@ browserTest("two filters are both in every query of the selection", async (ui) =
     .slice(sentCount)
     // The verdict on a version needs its predecessor too.
     .filter((request) => !request.url().endsWith("/ListChanges"))
+    // The check for misspelled filters looks at each one by itself.
+    .filter((request) => !/\/Label(?:Names|Values)$/u.test(request.url()))
     .flatMap((request) => request.postData()?.match(/\{service_name.*?\}/gu) ?? []);
   expect(selectors.length).toBeGreaterThanOrEqual(3);
   expect([...new Set(selectors)]).toEqual([
@@ -180,7 +182,7 @@ nightlyTest("an empty time range offers a longer one, which shows the gap", asyn
 
 browserTest("an error shows its code and request ID", async (ui) => {
   ui.allowErrors(/status of 400/u);
-  const page = await ui.open(`${CHECKOUT}&q=pod=~"("`);
+  const page = await ui.open(`${CHECKOUT}&q=pod=~"${"a{999}".repeat(11)}"`);
   expect(await page.innerText("[role=alert]")).toMatch(/Code: invalid_argument · Request ID: \w+/u);
 });
 

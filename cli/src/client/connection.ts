@@ -129,14 +129,17 @@ export function withProgress(
   };
 }
 
-function printNotes({ explanations = [], estimates, warnings }: ServerApi, { terminal }: Context): void {
+function printNotes(
+  { explanations = [], estimates, filterNotes, warnings }: ServerApi,
+  { terminal }: Context,
+): void {
   for (const call of explanations) {
     terminal.note(describeCall(call));
     for (const line of (call.plans ?? []).flatMap(describePlan)) terminal.note(`  ${line}`);
   }
   const estimate = leastPrecise(estimates);
   if (estimate) terminal.note(`${describeEstimate(estimate)} For exact numbers, add --exact.`);
-  for (const warning of warnings) terminal.warn(warning);
+  for (const warning of [...filterNotes, ...warnings]) terminal.warn(warning);
 }
 
 type TlsOptions = Pick<

@@ -13,6 +13,7 @@ import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from 
 import type { ApiClient } from "@hearth/reports";
 import { ALLOW_PARTIAL, CLIENT_ACCEPT } from "@hearth/reports/text/api";
 import { readWarnings, type EstimateWarning } from "@hearth/reports/text/estimates";
+import { describeInvalidPattern } from "@hearth/reports/text/invalid-pattern";
 import { parseExplanation, type ExplainedCall } from "@hearth/reports/text/explanations";
 import type { RetryPolicy } from "@hearth/runtime";
 import { isLoopback, TENANT_HEADER } from "@hearth/tenancy";
@@ -65,6 +66,7 @@ const WRONG_ADDRESS =
 export class ServerApi implements ApiClient {
   readonly address: ServerAddress;
   readonly warnings = new Set<string>();
+  readonly filterNotes = new Set<string>();
   readonly estimates: EstimateWarning[] = [];
   /** Whether to ask for exact results, rather than estimates from a subset of the samples. */
   isExact = false;
@@ -236,7 +238,8 @@ function explainInvalidSelector(request: object): (error: unknown) => Promise<ne
     const isInvalid = error instanceof RequestRejectedError && error.response.code === "invalid_argument";
     if (!isInvalid || !(await hasInvalidSelector(request))) throw error;
     throw new UsageError(
-      `${error.message}; a selector looks like '{region="eu"}', with quotes around each value`,
+      describeInvalidPattern(error.message) ??
+        `${error.message}; a selector looks like '{region="eu"}', with quotes around each value`,
     );
   };
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { shorten } from "./message-text.ts";
+import { closest, shorten } from "./message-text.ts";
 
 describe("shorten", () => {
   it.each([
@@ -18,4 +18,14 @@ describe("shorten", () => {
   ])("$name", ({ value, want }) => {
     expect(shorten(value)).toBe(want);
   });
+});
+
+it.each([
+  ["regoin", "region"],
+  ["pdo", "pod"],
+  ["ue", "eu"],
+  ["xy", undefined],
+  ["e", undefined],
+])("the closest name to %s is %s", (name, want) => {
+  expect(closest(name, ["eu", "pod", "region"])).toBe(want);
 });

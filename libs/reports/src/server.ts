@@ -1,10 +1,19 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
+import { DomainError } from "@hearth/errors";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 
+import { describePeriod } from "./period.ts";
 import { formatAddress, type Params, type View } from "./text/address.ts";
 import type { AnalysisResponses } from "./text/api.ts";
 import type { EstimateWarning } from "./text/estimates.ts";
+import {
+  describeWithSuggestions,
+  doubtfulFilters,
+  findMistakes,
+  type LabelLookup,
+} from "./text/filter-mistakes.ts";
+import { parseFilters, splitSelector, type Filter } from "./text/filters.ts";
 import { disjointTypeIds } from "./text/profile-types.ts";
 import type { TimeRange } from "./text/time-range.ts";
 
@@ -23,6 +32,8 @@ export interface ApiClient {
   ): Promise<Uint8Array>;
   /** The warnings of all responses so far. They usually mean that a result is incomplete. */
   readonly warnings: Set<string>;
+  /** Sentences about filters that have no effect. The result is complete, unlike with a warning. */
+  readonly filterNotes: Set<string>;
   /** Has an entry for each response so far that was estimated from a subset of the samples. */
   readonly estimates: EstimateWarning[];
   /** Whether further calls ask for exact results instead of allowing such estimates. */
@@ -47,6 +58,8 @@ export class Server {
   readonly api: ApiClient;
   readonly signal: AbortSignal;
   readonly #site: UiLocation;
+  /** A report may open the same selection for several periods, but one note is enough. */
+  readonly #checkedFilters = new Set<string>();
 
   constructor(api: ApiClient, site: UiLocation, signal: AbortSignal) {
     this.api = api;
@@ -77,6 +90,7 @@ export class Server {
   /** Returns the IDs of each service's profile types, the most common ones first. */
   async services(range: TimeRange, selector = "{}"): Promise<Map<string, string[]>> {
     const sets = await this.labelSets(selector, ["service_name", "__profile_type__"], range);
+    if (sets.length > 0) await this.noteFilterMistakes(selector, range);
     const groups = Map.groupBy(sets, (labels) => labels["service_name"] ?? "");
     return new Map(
       Array.from(groups, ([name, own]) => [
@@ -90,6 +104,42 @@ export class Server {
   async serviceNames(range: TimeRange): Promise<string[]> {
     const request = { name: "service_name", ...inclusiveRangeFields(range) };
     return (await this.api.call(QuerierService.method.labelValues, request, this.signal)).names;
+  }
+
+  /** Says which labels or values of a selector without profiles are unknown. Names are quoted. */
+  filterMistakes(selector: string, range: TimeRange): Promise<string[]> {
+    const { service, filters } = splitSelector(selector);
+    return this.#describeMistakes(service, doubtfulFilters(parseFilters(filters).filters, false), range);
+  }
+
+  /** Adds to `filterNotes` the unknown labels and values of a selector that has profiles. */
+  async noteFilterMistakes(selector: string, range: TimeRange): Promise<void> {
+    const { service, filters } = splitSelector(selector);
+    const keyOf = (filter: Filter): string => JSON.stringify([service, filter]);
+    const unchecked = doubtfulFilters(parseFilters(filters).filters, true).filter(
+      (filter) => !this.#checkedFilters.has(keyOf(filter)),
+    );
+    for (const filter of unchecked) this.#checkedFilters.add(keyOf(filter));
+    for (const note of await this.#describeMistakes(service, unchecked, range))
+      this.api.filterNotes.add(note);
+  }
+
+  async #describeMistakes(service: string, filters: readonly Filter[], range: TimeRange): Promise<string[]> {
+    const { labelNames, labelValues } = QuerierService.method;
+    const scopeOf = (selector: string) => ({ matchers: [selector], ...inclusiveRangeFields(range) });
+    const lookup: LabelLookup = {
+      names: async (selector) => (await this.api.call(labelNames, scopeOf(selector), this.signal)).names,
+      values: async (selector, name) =>
+        (await this.api.call(labelValues, { ...scopeOf(selector), name }, this.signal)).names,
+    };
+    try {
+      const mistakes = await findMistakes(service, filters, lookup);
+      return mistakes.map((each) => describeWithSuggestions(each, `from ${describePeriod(range)}`));
+    } catch (error) {
+      // This is only advice, so it must not fail a query that has its result.
+      if (error instanceof DomainError) return [];
+      throw error;
+    }
   }
 
   link(view: View, params: Params = {}): string {

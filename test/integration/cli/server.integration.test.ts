@@ -146,6 +146,12 @@ describe("the MCP tools", () => {
       { service: "checkout", search: "regexp", list: "total", limit: 1 },
       /\(\d+ more functions\)/u,
     ],
+    [
+      "top_functions",
+      { service: "cart", selector: 'regoin!="eu"' },
+      /^Warning: there is no label "regoin" .*"region"/u,
+    ],
+    ["list_services", { selector: 'regoin!="eu"' }, /^Warning: there is no label "regoin" .*"region"/u],
     ["ingest_status", { service: "cart" }, /"cart" \| .* ago \| accepted/u],
   ])("responds to %s for %j, with its time range and a link", async (name, input, want) => {
     const { text } = await assistant.call(name, name === "ingest_status" ? input : { ...RANGE, ...input });
@@ -157,6 +163,9 @@ describe("the MCP tools", () => {
     ["explain_service", { service: "checkuot" }, 'did you mean "checkout"?'],
     ["function_detail", { service: "checkout", function: "Matchez" }, 'did you mean "Matches"'],
     ["break_down", { service: "checkout", label: "regoin" }, 'did you mean "region"?'],
+    ["top_functions", { service: "checkout", selector: 'regoin="eu"' }, 'did you mean "region"?'],
+    ["list_services", { selector: 'region="eu-wset-1"' }, 'did you mean "eu-west-1"?'],
+    ["top_functions", { service: "checkout", selector: 'pod=~"*a"' }, "write .* for any text"],
     ["top_functions", { service: "checkout", from: "yesterday" }, "is not a time"],
     ["top_functions", { service: "checkout", from: "2026-03-01T00:00Z" }, "max_query_length"],
     ["top_functions", { service: "checkout", version: "2.14.0" }, "version"],

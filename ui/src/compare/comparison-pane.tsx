@@ -17,6 +17,7 @@ import { DifferenceView } from "./difference-view.tsx";
 import { useEarliestMs, type Side, type Sides } from "./use-sides.ts";
 
 const Findings = onDemand(async () => (await import("./findings.tsx")).Findings);
+const FilterMistakes = onDemand(async () => (await import("../controls/filter-mistakes.tsx")).FilterMistakes);
 const Lines = onDemand(async () => (await import("../lines/lines.tsx")).Lines);
 
 export function ComparisonPane({
@@ -44,26 +45,30 @@ export function ComparisonPane({
         const { finding, difference } = result;
         const type = profileType(visible.current.a.selection.typeId);
         return (
-          <DifferenceView
-            analysis={analysis}
-            causes={[finding?.causes ?? [], difference.hotspot ?? []]
-              .flat()
-              .map(({ functionName }) => functionName)}
-            lines={<ComparedLines sides={visible.current} finding={finding} />}
-            // "Same work" factors out the change in load. That needs a verdict on two versions, and
-            // does not apply to a gauge such as the heap, which does not follow the load.
-            hasWork={!type.isGauge && Boolean(finding?.headline)}
-          >
-            {finding && (
-              <Findings
-                result={result}
-                finding={finding}
-                sides={visible.current}
-                type={type}
-                changes={changes}
-              />
-            )}
-          </DifferenceView>
+          <>
+            <SideMistakes side={visible.current.a} hasProfiles />
+            <SideMistakes side={visible.current.b} hasProfiles />
+            <DifferenceView
+              analysis={analysis}
+              causes={[finding?.causes ?? [], difference.hotspot ?? []]
+                .flat()
+                .map(({ functionName }) => functionName)}
+              lines={<ComparedLines sides={visible.current} finding={finding} />}
+              // "Same work" factors out the change in load. That needs a verdict on two versions, and
+              // does not apply to a gauge such as the heap, which does not follow the load.
+              hasWork={!type.isGauge && Boolean(finding?.headline)}
+            >
+              {finding && (
+                <Findings
+                  result={result}
+                  finding={finding}
+                  sides={visible.current}
+                  type={type}
+                  changes={changes}
+                />
+              )}
+            </DifferenceView>
+          </>
         );
       }}
     </Pane>
@@ -90,12 +95,36 @@ function EmptySide({ side, result }: { readonly side: Side; readonly result: Com
         {selection.fromMs < earliestMs && `Profiles go back to ${formatTime(earliestMs, nowMs)}. `}Choose
         another time for {name} above.
       </p>
+      <SideMistakes side={side} hasProfiles={false} />
       {filters.length > 0 && (
         <button class="button" onClick={() => setParams({ [key]: "" })}>
           Remove the filters of {name}
         </button>
       )}
     </EmptyState>
+  );
+}
+
+function SideMistakes({
+  side,
+  hasProfiles,
+}: {
+  readonly side: Side;
+  readonly hasProfiles: boolean;
+}): VNode | null {
+  const { key, filters, selection } = side;
+  const service = useAddress().get("service");
+  if (filters.length === 0) return null;
+  return (
+    <div>
+      <FilterMistakes
+        service={service}
+        filters={filters}
+        range={selection}
+        param={key}
+        hasProfiles={hasProfiles}
+      />
+    </div>
   );
 }
 

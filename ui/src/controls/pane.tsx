@@ -5,6 +5,9 @@ import type { ComponentChildren, VNode } from "preact";
 
 import { ApiError } from "../api/http.ts";
 import type { Query } from "../api/use-query.ts";
+import { onDemand } from "./on-demand.tsx";
+
+const RejectedQuery = onDemand(async () => (await import("./rejected-query.tsx")).RejectedQuery);
 
 export interface PaneProps<T> {
   readonly query: Query<T>;
@@ -57,7 +60,7 @@ export function ErrorState({
   readonly error: Error;
   readonly onRetry: () => void;
 }): VNode {
-  return (
+  const state = (
     <div class="state" role="alert">
       <h2>This could not be loaded</h2>
       <p>{error.message}</p>
@@ -72,4 +75,6 @@ export function ErrorState({
       </button>
     </div>
   );
+  const isRejected = error instanceof ApiError && error.code === "invalid_argument";
+  return isRejected ? <RejectedQuery message={error.message}>{state}</RejectedQuery> : state;
 }

@@ -3,7 +3,14 @@
  * label filters, but the IDs are stored with the samples. `AnalysisService` understands them in a
  * selector, whereas Pyroscope's APIs would find no series with such a label.
  */
-import { equals, type Filter, formatFilters, ID_LABELS, parseFilters } from "@hearth/reports/text/filters";
+import {
+  equals,
+  type Filter,
+  formatFilters,
+  ID_LABELS,
+  isIdFilter,
+  parseFilters,
+} from "@hearth/reports/text/filters";
 
 interface Selected {
   readonly selector: string;
@@ -36,9 +43,9 @@ export function withPastedId(text: string): string {
     : text;
 }
 
-/** Returns the first filter on one of the given IDs. */
+/** Returns the first filter that selects one of the given kinds of IDs. */
 export function findId(filters: readonly Filter[], names: readonly string[]): Filter | undefined {
-  return filters.find(({ name }) => names.includes(name));
+  return filters.find((filter) => isIdFilter(filter, names));
 }
 
 export function filtersOf({ selector }: Selected): readonly Filter[] {
@@ -47,12 +54,12 @@ export function filtersOf({ selector }: Selected): readonly Filter[] {
 
 /** Leaves out the filters on IDs, which would match nothing at another time or in another pod. */
 export function labelFilters(filters: readonly Filter[]): Filter[] {
-  return filters.filter(({ name }) => !ID_LABELS.includes(name));
+  return filters.filter((filter) => !isIdFilter(filter));
 }
 
 /** Widens a selection by removing its filters on the given IDs. */
 export function withoutIds<T extends Selected>(selection: T, names = ID_LABELS): T {
-  const filters = filtersOf(selection).filter(({ name }) => !names.includes(name));
+  const filters = filtersOf(selection).filter((filter) => !isIdFilter(filter, names));
   return { ...selection, selector: `{${formatFilters(filters)}}` };
 }
 

@@ -9,6 +9,7 @@ import { querier } from "../api/client.ts";
 import { useConfig } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
 import { FilterError } from "../controls/filter-menu.tsx";
+import { FilterMistakes } from "../controls/filter-mistakes.tsx";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { useNow } from "../time/use-time-range.ts";
@@ -28,6 +29,13 @@ export function NoProfiles({ service, totals }: ServiceProps & { readonly totals
   if (service.filters.length > 0)
     return (
       <EmptyState title="No profiles match the filters">
+        <FilterMistakes
+          service={service.name}
+          filters={service.filters}
+          range={service.range}
+          param="q"
+          hasProfiles={false}
+        />
         <RemoveFilters />
       </EmptyState>
     );

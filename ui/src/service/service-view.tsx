@@ -33,6 +33,7 @@ const VersionHint = onDemand(async () => (await import("./notes.tsx")).VersionHi
 const PeakNotice = onDemand(async () => (await import("./peak-panel.tsx")).PeakNotice);
 const PeakDifference = onDemand(async () => (await import("./peak-panel.tsx")).PeakDifference);
 const InvalidFilters = onDemand(async () => (await import("./empty-states.tsx")).InvalidFilters);
+const FilterMistakes = onDemand(async () => (await import("../controls/filter-mistakes.tsx")).FilterMistakes);
 const NoProfiles = onDemand(async () => (await import("./empty-states.tsx")).NoProfiles);
 const MissingSymbols = onDemand(async () => (await import("./notes.tsx")).MissingSymbols);
 const RejectedProfiles = onDemand(async () => (await import("./notes.tsx")).RejectedProfiles);
@@ -135,13 +136,18 @@ function Content({ service }: ServiceProps): VNode {
     );
   if (rangeTotals.data && !rangeTotals.data.usage && !rangeTotals.isLoading)
     return <NoProfiles service={service} totals={rangeTotals.data} />;
-  const { window, peak } = service;
+  const { name, filters, range, window, peak } = service;
   // The explanation of a window decides which graph to load.
   const isUndecided = window && peak.isLoading && get("graph") !== "profile";
   const profileOf = (shown: Selection): VNode => <Profile service={service} selection={shown} />;
   return (
     <div class="service">
       <div class="fill">
+        <div>
+          {filters.length > 0 && (
+            <FilterMistakes service={name} filters={filters} range={range} param="q" hasProfiles />
+          )}
+        </div>
         <ChartPane service={service} />
         {(window || peak.data) && <PeakNotice service={service} />}
         {rangeTotals.data &&

@@ -4,6 +4,7 @@ import { McpServer, type CallToolResult } from "@modelcontextprotocol/server";
 import { message, paragraph, text, type Text } from "../report.ts";
 import { NoDataError, InvalidQueryError } from "../sources/errors.ts";
 import { describeEstimate, leastPrecise } from "../text/estimates.ts";
+import { describeInvalidPattern } from "../text/invalid-pattern.ts";
 import { plainText } from "./plain-text.ts";
 import { TOOLS, type Tool, type ToolContext } from "./tools.ts";
 
@@ -61,9 +62,10 @@ async function call(
     api.isExact = input["exact"] === true;
     const { blocks, link } = await tool.run(input, context);
     const estimate = leastPrecise(api.estimates);
-    // The note comes first, because a long result is truncated.
+    // The notes come first, because a long result is truncated.
     const note = estimate ? [paragraph(`${describeEstimate(estimate)} To avoid that, set exact.`)] : [];
-    const result = plainText({ blocks: [...note, ...blocks], link }, warnings);
+    const mistakes = [...api.filterNotes].map((each) => paragraph(`Warning: ${each}`));
+    const result = plainText({ blocks: [...note, ...mistakes, ...blocks], link }, warnings);
     return { content: [{ type: "text", text: result }] };
   } catch (error) {
     if (!(error instanceof DomainError) && !signal.aborted) deps.onBug(error);
@@ -78,5 +80,6 @@ async function call(
  */
 function errorText(error: unknown): Text {
   if (error instanceof NoDataError || error instanceof InvalidQueryError) return error.message;
-  return error instanceof DomainError ? text`The call failed: ${message(error.message)}` : "internal error";
+  if (!(error instanceof DomainError)) return "internal error";
+  return text`The call failed: ${message(describeInvalidPattern(error.message) ?? error.message)}`;
 }

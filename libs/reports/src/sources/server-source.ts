@@ -83,6 +83,7 @@ export class ServerSource implements Source {
     const usages = totals.profileTypes.filter(({ total }) => total > 0);
     const ids = disjointTypeIds(usages.map(({ profileTypeId }) => profileTypeId));
     if (ids.length === 0) throw await noProfiles(server, selection);
+    await server.noteFilterMistakes(request.labelSelector, range);
     const id = type === undefined ? ids[0]! : chooseType(type, ids, quote(name));
     const others = ids.filter((each) => each !== id && type !== id && isEquivalentType(each, id));
     // The page of a service shows one type at a time, and means per instance don't add up.
@@ -288,8 +289,10 @@ export async function noProfiles(server: Server, { name, range }: Selection): Pr
   const names = await server.serviceNames(range);
   const period = describePeriod(range);
   if (names.length === 0) return new NoDataError(`the server has no profiles from ${period}`);
-  if (service === "" || names.includes(service))
-    return new NoDataError(`${quote(name)} has no samples from ${period}`);
+  if (service === "" || names.includes(service)) {
+    const [mistake] = await server.filterMistakes(selectorFor(name), range);
+    return new NoDataError(`${quote(name)} has no samples${mistake ? `: ${mistake}` : ` from ${period}`}`);
+  }
   return new NoDataError(
     `no service ${quote(service)} has profiles from ${period}${suggest(service, names)}`,
   );

@@ -55,11 +55,17 @@ export function parseFilters(text: string): ParsedFilters {
 
 export function formatFilters(filters: readonly Filter[]): string {
   return filters
-    .map(
-      ({ name, operator, value }) =>
-        (PLAIN_NAME.test(name) ? name : printableJson(name)) + operator + printableJson(value),
-    )
+    .map(({ name, operator, value }) => formatLabelName(name) + operator + printableJson(value))
     .join(",");
+}
+
+export function formatLabelName(name: string): string {
+  return PLAIN_NAME.test(name) ? name : printableJson(name);
+}
+
+/** Only `=` selects a span, trace or profile. The server treats other filters as those on any label. */
+export function isIdFilter({ name, operator, value }: Filter, names = ID_LABELS): boolean {
+  return names.includes(name) && operator === "=" && value !== "";
 }
 
 export function selectorOf(service: string, filters: readonly Filter[] = []): string {

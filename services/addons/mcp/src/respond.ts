@@ -63,6 +63,7 @@ export async function respond(
 function clientOf(transport: Transport, { limitConcurrency }: McpRequest): ApiClient {
   const client: ApiClient = {
     warnings: new Set(),
+    filterNotes: new Set(),
     estimates: [],
     isExact: false,
     async call(method, request, signal) {

@@ -7,13 +7,14 @@ export function paramOf(page: Page, name: string): string | null {
   return new URL(page.url()).searchParams.get(name);
 }
 
-/** Clicks the first button, link or menu item with this name, and waits for the result. */
+/** Clicks the first button, link, menu item or option with this name, and waits for the result. */
 export async function choose(page: Page, name: string | RegExp): Promise<void> {
   const named = { name, exact: true };
   await page
     .getByRole("button", named)
     .or(page.getByRole("link", named))
     .or(page.getByRole("menuitem", named))
+    .or(page.getByRole("listbox").getByRole("option", named))
     .first()
     .click();
   await settle(page);

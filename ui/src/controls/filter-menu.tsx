@@ -3,18 +3,20 @@ import {
   formatFilters,
   isUserLabel,
   parseFilters,
+  removeFilter,
   selectorOf,
+  type Filter,
 } from "@hearth/reports/text/filters";
-import { compareNames } from "@hearth/reports/text/names";
+import { plural } from "@hearth/reports/text/numbers";
 import type { TimeRange } from "@hearth/reports/text/time-range";
 import type { VNode } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 
-import { querier } from "../api/client.ts";
+import { labelLookup } from "../api/labels.ts";
 import { useQuery } from "../api/use-query.ts";
 import { withPastedId } from "../selection/sample-ids.ts";
-import { MenuItem, useCloseMenu } from "./menu.tsx";
-import { Pane } from "./pane.tsx";
+import { complete, completionAt, matchingChoices, type Completion } from "./filter-completion.ts";
+import { useCloseMenu } from "./menu.tsx";
 
 export interface FilterMenuProps {
   /** The filters as they appear in the URL. The text may contain a syntax error. */
@@ -25,41 +27,143 @@ export interface FilterMenuProps {
   readonly range: TimeRange;
 }
 
+interface Draft {
+  readonly text: string;
+  readonly caret: number;
+  /** The index of the choice that the arrow keys have reached. Without one, Enter applies the text. */
+  readonly active?: number | undefined;
+}
+
+interface Choices {
+  readonly choices: readonly string[];
+  /** Says what the list holds. Screen readers announce it, because the focus stays in the field. */
+  readonly summary: string;
+}
+
 const MAX_CHOICES = 100;
 
-/** Lets the user pick a label and then one of its values, or type the filters. */
+/** A field for filters, above the label names or values that fit at its caret. It is an ARIA combobox. */
 export function FilterMenu({ value, onChange, service, range }: FilterMenuProps): VNode {
-  const [name, setName] = useState("");
-  const scope = { matchers: [selectorOf(service)], start: range.fromMs, end: range.toMs };
-  const names = useQuery(["label names", scope], (signal) => querier("labelNames", scope, signal));
-  const values = useQuery(name ? ["label values", scope, name] : undefined, (signal) =>
-    querier("labelValues", { ...scope, name }, signal),
+  const ref = useRef<HTMLInputElement>(null);
+  const id = useId();
+  const close = useCloseMenu();
+  const [{ text, caret, active }, setDraft] = useState<Draft>({ text: value, caret: value.length });
+  const [submitted, setSubmitted] = useState(value);
+  const completion = completionAt(text, caret);
+  const { choices, summary } = useChoices(completion, { service, range });
+  const activeChoice = active === undefined ? undefined : choices[active];
+
+  const write = (draft: Draft): void => {
+    // The text must be in the field before the caret can be placed.
+    ref.current!.value = draft.text;
+    ref.current!.focus({ preventScroll: true });
+    ref.current!.setSelectionRange(draft.caret, draft.caret);
+    setDraft(draft);
+  };
+  // This module loads on demand, so at first the menu opens before this field exists to get focus.
+  useLayoutEffect(() => write({ text, caret }), []);
+  useLayoutEffect(
+    () => document.getElementById(`${id}-${active}`)?.scrollIntoView({ block: "nearest" }),
+    [active],
   );
-  const add = (chosen: string, { shiftKey }: { shiftKey: boolean }): void =>
-    onChange(
-      formatFilters(
-        addFilter(parseFilters(value).filters, { name, operator: shiftKey ? "!=" : "=", value: chosen }),
-      ),
+
+  const submit = (typed: string, adjust = (filters: readonly Filter[]) => filters): void => {
+    // Strip the braces from a selector that was pasted from Grafana. The opening brace becomes a
+    // space, so that the position of a syntax error still matches the text in the field.
+    const bare = withPastedId(typed).replace(/^\{(.*)\}$/u, " $1");
+    const { filters, error } = parseFilters(bare);
+    setSubmitted(bare);
+    if (error) return ref.current?.setSelectionRange(error.index, typed.length);
+    close();
+    onChange(formatFilters(adjust(filters)));
+  };
+  const choose = (choice: string, { shiftKey }: { readonly shiftKey: boolean }): void => {
+    const completed = complete(completion!, choice);
+    write(completed);
+    const { filter } = completed;
+    if (!filter) return;
+    const chosen: Filter = shiftKey ? { name: filter.name, operator: "!=", value: choice } : filter;
+    submit(completed.text, (filters) => addFilter(removeFilter(filters, filter), chosen));
+  };
+  const followCaret = ({ currentTarget: field }: { readonly currentTarget: HTMLInputElement }): void => {
+    const position = field.selectionStart ?? 0;
+    setDraft((old) =>
+      old.text === field.value && old.caret === position ? old : { text: field.value, caret: position },
     );
-  if (name)
-    return (
-      <Pane query={values}>
-        {(data) => <Choices label={`Find a value of ${name}`} choices={data.names ?? []} onSelect={add} />}
-      </Pane>
-    );
+  };
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (event.isComposing) return;
+    if (event.key === "ArrowDown" || event.key === "ArrowUp") {
+      // The field itself is a stop between the last choice and the first.
+      const stops = choices.length + 1;
+      const next = ((active ?? choices.length) + (event.key === "ArrowDown" ? 1 : stops - 1)) % stops;
+      setDraft({ text, caret, active: next < choices.length ? next : undefined });
+    } else if (activeChoice === undefined) return;
+    else if (event.key === "Enter") choose(activeChoice, event);
+    else if (event.key === "Tab" && !event.shiftKey) write(complete(completion!, activeChoice));
+    else return;
+    event.preventDefault();
+    // The menu would otherwise move the focus.
+    event.stopPropagation();
+  };
+  const onSubmit = (event: Event): void => {
+    event.preventDefault();
+    submit(ref.current!.value);
+  };
+
   return (
     <>
-      <FilterField value={value} onChange={onChange} />
+      <form class="menu-form" onSubmit={onSubmit}>
+        <div class="field">
+          <input
+            ref={ref}
+            class="mono"
+            role="combobox"
+            aria-label="Filters"
+            aria-autocomplete="list"
+            aria-controls={id}
+            aria-expanded={choices.length > 0}
+            aria-activedescendant={activeChoice === undefined ? undefined : `${id}-${active}`}
+            aria-invalid={parseFilters(submitted).error !== undefined}
+            placeholder='region="eu",version=~"2.*"'
+            autocapitalize="off"
+            autocomplete="off"
+            spellcheck={false}
+            onInput={followCaret}
+            onClick={followCaret}
+            onKeyUp={followCaret}
+            onKeyDown={onKeyDown}
+          />
+          <kbd>Enter</kbd>
+        </div>
+        <FilterError text={submitted} />
+        <p class="quiet">You can also paste a span or trace ID.</p>
+      </form>
       <hr />
-      <Pane query={names}>
-        {(data) =>
-          data.names?.filter(isUserLabel).map((each) => (
-            <MenuItem key={each} keepsOpen onSelect={() => setName(each)}>
-              {each}
-            </MenuItem>
-          ))
-        }
-      </Pane>
+      <p class="menu-note quiet" role="status">
+        {summary}
+      </p>
+      <div
+        id={id}
+        role="listbox"
+        aria-label={completion?.label ? "Values" : "Labels"}
+        hidden={choices.length === 0}
+      >
+        {choices.map((choice, index) => (
+          <div
+            key={choice}
+            id={`${id}-${index}`}
+            class="menu-item"
+            role="option"
+            aria-selected={index === active}
+            // The field keeps the focus, and a phone keeps its keyboard.
+            onMouseDown={(event) => event.preventDefault()}
+            onClick={(event) => choose(choice, event)}
+          >
+            <span class="cut">{choice}</span>
+          </div>
+        ))}
+      </div>
     </>
   );
 }
@@ -81,90 +185,29 @@ export function FilterError({ text }: { readonly text: string }): VNode | null {
   );
 }
 
-export interface ChoicesProps {
-  readonly label: string;
-  readonly choices: readonly string[];
-  readonly onSelect: (choice: string, event: { shiftKey: boolean }) => void;
-}
-
-/** Lists menu items below a search field. Enter picks the first match. */
-export function Choices({ label, choices, onSelect }: ChoicesProps): VNode {
-  const ref = useRef<HTMLInputElement>(null);
-  const [search, setSearch] = useState("");
-  const close = useCloseMenu();
-  useLayoutEffect(() => ref.current?.focus(), []);
-  const matches = choices
-    .filter((choice) => choice.toLowerCase().includes(search.toLowerCase()))
-    .sort(compareNames);
-  const onKeyDown = (event: KeyboardEvent): void => {
-    if (event.key !== "Enter" || matches[0] === undefined) return;
-    event.preventDefault();
-    close();
-    onSelect(matches[0], event);
-  };
-  return (
-    <>
-      <div class="menu-form">
-        <div class="field">
-          <input
-            ref={ref}
-            aria-label={label}
-            placeholder={label}
-            onInput={(event) => setSearch(event.currentTarget.value)}
-            onKeyDown={onKeyDown}
-          />
-        </div>
-        {matches.length === 0 && <p class="quiet">No matches</p>}
-        {matches.length > MAX_CHOICES && (
-          <p class="quiet">
-            Showing {MAX_CHOICES} of {matches.length}. Type to find others.
-          </p>
-        )}
-      </div>
-      {matches.slice(0, MAX_CHOICES).map((choice) => (
-        <MenuItem key={choice} onSelect={(event) => onSelect(choice, event)}>
-          {choice}
-        </MenuItem>
-      ))}
-    </>
+/** Loads a service's label names, or the values of one label, and keeps those that fit the typed text. */
+function useChoices(
+  completion: Completion | undefined,
+  { service, range }: Pick<FilterMenuProps, "service" | "range">,
+): Choices {
+  const name = completion?.label?.name;
+  const {
+    data = [],
+    error,
+    isLoading,
+  } = useQuery(
+    ["filter choices", service, range, name],
+    async (signal) => {
+      const { names, values } = labelLookup(range, signal);
+      const selector = selectorOf(service);
+      return name ? await values(selector, name) : (await names(selector)).filter(isUserLabel);
+    },
+    { isBackground: true },
   );
-}
-
-function FilterField({ value, onChange }: Pick<FilterMenuProps, "value" | "onChange">): VNode {
-  const ref = useRef<HTMLInputElement>(null);
-  const [draft, setDraft] = useState(value);
-  const [submitted, setSubmitted] = useState(value);
-  const close = useCloseMenu();
-  // This module loads on demand, so at first the menu opens before this field exists to get focus.
-  useLayoutEffect(() => ref.current?.focus({ preventScroll: true }), []);
-  const onSubmit = (event: Event): void => {
-    event.preventDefault();
-    // Strip the braces from a selector that was pasted from Grafana. The opening brace becomes a
-    // space, so that the position of a syntax error still matches the text in the field.
-    const text = withPastedId(draft).replace(/^\{(.*)\}$/u, " $1");
-    const { filters, error } = parseFilters(text);
-    setSubmitted(text);
-    if (error) return ref.current?.setSelectionRange(error.index, draft.length);
-    close();
-    onChange(formatFilters(filters));
-  };
-  return (
-    <form class="menu-form" onSubmit={onSubmit}>
-      <div class="field">
-        <input
-          ref={ref}
-          class="mono"
-          value={draft}
-          aria-label="Filters"
-          aria-invalid={parseFilters(submitted).error !== undefined}
-          placeholder='region="eu",version=~"2.*"'
-          spellcheck={false}
-          onInput={(event) => setDraft(event.currentTarget.value)}
-        />
-        <kbd>Enter</kbd>
-      </div>
-      <FilterError text={submitted} />
-      <p class="quiet">You can also paste a span or trace ID.</p>
-    </form>
-  );
+  if (!completion) return { choices: [], summary: "Nothing to suggest here" };
+  if (isLoading || error) return { choices: [], summary: error?.message ?? "Loading…" };
+  const matches = matchingChoices(completion, data);
+  const count = name ? `${plural(matches.length, "value")} of ${name}` : plural(matches.length, "label");
+  const more = matches.length > MAX_CHOICES ? `. Type to find more than these ${MAX_CHOICES}.` : "";
+  return { choices: matches.slice(0, MAX_CHOICES), summary: count + more };
 }

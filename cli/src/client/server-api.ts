@@ -13,6 +13,7 @@ import { FailedPreconditionError, isRetryable, shorten, UnavailableError } from 
 import type { ApiClient } from "@hearth/reports";
 import { ALLOW_PARTIAL, CLIENT_ACCEPT } from "@hearth/reports/text/api";
 import { readWarnings, type EstimateWarning } from "@hearth/reports/text/estimates";
+import { describeInvalidPattern } from "@hearth/reports/text/invalid-pattern";
 import { parseExplanation, type ExplainedCall } from "@hearth/reports/text/explanations";
 import type { RetryPolicy } from "@hearth/runtime";
 import { isLoopback, TENANT_HEADER } from "@hearth/tenancy";
@@ -65,9 +66,11 @@ const WRONG_ADDRESS =
 export class ServerApi implements ApiClient {
   readonly address: ServerAddress;
   readonly warnings = new Set<string>();
+  readonly filterNotes = new Set<string>();
   readonly estimates: EstimateWarning[] = [];
   /** Whether to ask for exact results, rather than estimates from a subset of the samples. */
   isExact = false;
+  servedTenant: string | undefined;
   /** If this is set, the server is asked for its query plans, which are collected here. */
   explanations: ExplainedCall[] | undefined;
   readonly #role: string;
@@ -182,6 +185,7 @@ export class ServerApi implements ApiClient {
             accessAdvice(rejection, { role: this.#role, token, skippedTokenVariable }),
           );
     }
+    this.servedTenant = response.headers.get("x-hearth-tenant") ?? this.servedTenant;
     const { warning, estimate } = readWarnings(response.headers);
     if (warning) this.warnings.add(warning);
     if (estimate) this.estimates.push(estimate);
@@ -234,7 +238,8 @@ function explainInvalidSelector(request: object): (error: unknown) => Promise<ne
     const isInvalid = error instanceof RequestRejectedError && error.response.code === "invalid_argument";
     if (!isInvalid || !(await hasInvalidSelector(request))) throw error;
     throw new UsageError(
-      `${error.message}; a selector looks like '{region="eu"}', with quotes around each value`,
+      describeInvalidPattern(error.message) ??
+        `${error.message}; a selector looks like '{region="eu"}', with quotes around each value`,
     );
   };
 }

@@ -7,7 +7,7 @@ const TICK_GAPS_MS = [0.25, 1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((mi
 
 /**
  * Returns the steps of a chart that begin within a range. Each step begins at a multiple of its
- * length. `intervalMs` is the usual time between two profiles.
+ * length. `intervalMs` is the usual time between two profiles, or 0 to disregard it.
  */
 export function gridFor({ fromMs, toMs }: TimeRange, intervalMs: number): TimeGrid {
   const stepMs = stepFor(toMs - fromMs, intervalMs);

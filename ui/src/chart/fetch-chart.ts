@@ -15,6 +15,8 @@ import {
 
 /** The server picks instances by their peaks, and other series by their sums. */
 const MAX_SERIES = 100;
+/** Fewer steps with profiles than this make no line that would be worth smoothing. */
+const MIN_SMOOTHED_STEPS = 10;
 
 export interface ChartRequest {
   readonly selection: Selection;
@@ -28,18 +30,19 @@ export interface ChartRequest {
 }
 
 export async function fetchChart(request: ChartRequest, signal: AbortSignal): Promise<ChartData> {
-  const { selection, splitBy, intervalMs } = request;
+  const { selection, splitBy } = request;
   // A gauge's series are each a mean per instance, so their stack would not match the overall mean.
   // See docs/concepts/charts.md#gauges.
   const { name, isGauge: asLines } = profileType(selection.typeId);
-  const grid = gridFor(selection, intervalMs);
-  const [[unsplit], parts] = await Promise.all([
-    fetchLevels(request, grid, [], signal),
-    splitBy ? fetchLevels(request, grid, [splitBy], signal) : [],
-  ]);
-  const overall = unsplit?.levels ?? emptyLevels(grid);
-  const series = limitVersions(splitBy ? parts : [{ name, levels: overall }], overall, asLines);
-  return withCompleteSteps({ grid, series, overall, asLines }, request);
+  return fetchOnFittingGrid(request, async (grid) => {
+    const [[unsplit], parts] = await Promise.all([
+      fetchLevels(request, grid, [], signal),
+      splitBy ? fetchLevels(request, grid, [splitBy], signal) : [],
+    ]);
+    const overall = unsplit?.levels ?? emptyLevels(grid);
+    const series = limitVersions(splitBy ? parts : [{ name, levels: overall }], overall, asLines);
+    return { grid, series, overall, asLines };
+  });
 }
 
 /** Returns the levels of each value of the label `splitBy`, on the steps of the large chart. */
@@ -47,13 +50,30 @@ export async function fetchValueLevels(
   request: ChartRequest,
   signal: AbortSignal,
 ): Promise<readonly NamedLevels[]> {
-  const grid = gridFor(request.selection, request.intervalMs);
-  const parts = await fetchLevels(request, grid, [request.splitBy], signal);
-  const overall = emptyLevels(grid).map(
-    (_, step) => parts.reduce((sum, { levels }) => sum + (levels[step] || 0), 0) || NaN,
-  );
-  const series = parts.map((part) => ({ ...part, color: "" }));
-  return withCompleteSteps({ grid, series, overall }, request).series;
+  const chart = await fetchOnFittingGrid(request, async (grid) => {
+    const parts = await fetchLevels(request, grid, [request.splitBy], signal);
+    const overall = emptyLevels(grid).map(
+      (_, step) => parts.reduce((sum, { levels }) => sum + (levels[step] || 0), 0) || NaN,
+    );
+    return { grid, series: parts.map((part) => ({ ...part, color: "" })), overall };
+  });
+  return chart.series;
+}
+
+/**
+ * Steps that follow the interval between profiles keep the line of a steady service flat. For a few
+ * profiles, such as files that somebody uploads now and then, they would only blur when each one
+ * ran, and cut off both ends of the range. Such a chart is loaded again with the shortest steps.
+ */
+async function fetchOnFittingGrid(
+  request: ChartRequest,
+  fetchOn: (grid: TimeGrid) => Promise<ChartData>,
+): Promise<ChartData> {
+  const smooth = await fetchOn(gridFor(request.selection, request.intervalMs));
+  const fine = gridFor(request.selection, 0);
+  const isSparse = smooth.overall.filter(Number.isFinite).length < MIN_SMOOTHED_STEPS;
+  const chart = isSparse && fine.stepMs < smooth.grid.stepMs ? await fetchOn(fine) : smooth;
+  return withCompleteSteps(chart, request);
 }
 
 function withCompleteSteps(whole: ChartData, { selection, intervalMs, nowMs }: ChartRequest): ChartData {

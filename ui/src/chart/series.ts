@@ -78,13 +78,15 @@ function meanOf(levels: readonly number[]): number {
 
 /**
  * Removes the steps that end after `completeMs`. Their profiles have not all arrived, so the line
- * would seem to drop. If no earlier step has profiles, as on a new server, nothing is removed.
+ * would seem to drop. If a line begins in those steps, as for a file that has just been uploaded,
+ * nothing is removed.
  */
 export function dropIncompleteSteps(chart: ChartData, completeMs: number): ChartData {
   const { grid, series } = chart;
   const overall = chart.overall.slice(0, Math.max(0, Math.floor((completeMs - grid.startMs) / grid.stepMs)));
-  if (overall.every(Number.isNaN)) return chart;
   const stepCount = overall.length;
+  const lastLine = indexRangesOf(chart.overall, Number.isFinite).at(-1);
+  if (!lastLine || lastLine.start >= stepCount) return chart;
   return {
     ...chart,
     grid: { ...grid, stepCount },

@@ -256,3 +256,12 @@ async function panesOf(page: Page): Promise<string[]> {
     [".chart-head", ".labels", ".profile-panel"].map((selector) => page.innerText(selector)),
   );
 }
+
+nightlyTest("the axis and the small charts name their units", async (ui) => {
+  const page = await ui.open("service?service=checkout");
+  expect(await page.innerText(".chart")).toContain("cores");
+  expect(await page.innerText(".type-charts [aria-current=true] small")).toMatch(/^[\d.]+\scores$/u);
+  await page.locator(".type-charts a", { hasText: "Goroutines" }).click();
+  await page.locator(".chart", { hasText: "goroutines" }).waitFor();
+  await page.locator(".chart-head strong", { hasText: "goroutines" }).waitFor();
+});

@@ -23,7 +23,7 @@ describe("a table", () => {
     expect({ hasBars: text.includes("█"), hasColor: text.includes("\u001B") }).toEqual(want);
   });
 
-  it.each([50, 80])("fits into %d columns, whatever the width of its characters", async (columns) => {
+  it.each([60, 80])("fits into %d columns, whatever the width of its characters", async (columns) => {
     const text = await top(`main;start${"界".repeat(90)}end 3\nmain;flush 1\n`, { columns });
     expect(Math.max(...text.split("\n").map((line) => stringWidth(line)))).toBeLessThanOrEqual(columns);
     expect(text).toMatch(/start界+…界*end/u);

@@ -141,6 +141,20 @@ export function isPartialHeap(profileTypeId: string): boolean {
   return isGauge(profileTypeId) && knownType(profileTypeId)?.scaling !== "sender";
 }
 
+/**
+ * Says what the values of a type count, such as "objects", if they are neither time nor bytes.
+ * Senders choose IDs, so the result is always one plain word.
+ */
+export function countNoun(profileTypeId: string): string {
+  const [, sampleType = "", unit = ""] = profileTypeId.split(":", 3);
+  if (sampleType === "threadcreate") return "threads";
+  const words = [unit, knownType(profileTypeId)?.title ?? sampleType].map((text) =>
+    text.toLowerCase().split(/[ _-]/u).at(-1)!,
+  );
+  // Only a plural will do, which words such as "status" and "rss" are not.
+  return words.find((word) => /^[a-z]{1,18}[a-rtv-z]s$/u.test(word)) ?? "events";
+}
+
 /** Matches the IDs of CPU time. Node.js has a period type of its own, and Datadog a sample type. */
 export const CPU_TIME_PATTERN = "process_cpu:cpu(?:_time)?:nanoseconds:.*";
 

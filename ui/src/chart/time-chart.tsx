@@ -82,6 +82,7 @@ export function TimeChart(props: TimeChartProps): VNode {
     value,
     label: trimZeros(type.formatShortLevel(value)),
   }));
+  const unit = ticks.length > 0 ? type.levelUnit : "";
   const step = cursor?.step ?? grid.stepCount - 1;
   const hovered = rangeOfSteps(grid, cursor?.anchor ?? step, step);
   const hoveredText = formatRange(hovered, useNow());
@@ -95,7 +96,7 @@ export function TimeChart(props: TimeChartProps): VNode {
     <div
       ref={ref}
       class="chart"
-      style={{ marginLeft: `${maxOf(ticks.map(({ label }) => label.length)) + 1.5}ch` }}
+      style={{ marginLeft: `${maxOf([unit.length - 1, ...ticks.map(({ label }) => label.length)]) + 1.5}ch` }}
       tabIndex={0}
       role="slider"
       aria-label={`${type.name} over time. To select a window, use Shift with the arrow keys, then press Enter.`}
@@ -104,6 +105,7 @@ export function TimeChart(props: TimeChartProps): VNode {
       aria-valuetext={`${hoveredText}: ${isSelecting ? "selected" : type.formatLevel(chart.overall[step] ?? NaN)}`}
       {...handlers}
     >
+      {unit && <span class="chart-unit">{unit}</span>}
       {ticks.map(({ value, label }) => (
         <div class="chart-gridline" style={{ bottom: `${(value / top) * 100}%` }}>
           <span>{label}</span>

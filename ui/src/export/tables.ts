@@ -75,8 +75,9 @@ export function serviceTable(
 /** Returns the unit in which the page shows levels, and what to divide them by for it. */
 function levelUnitOf(type: ProfileType, levelsAreTotals = false): { unit: string; divisor: number } {
   if (type.isGauge || levelsAreTotals) return { unit: stackUnitOf(type), divisor: 1 };
-  return type.levelUnit
-    ? { unit: type.levelUnit, divisor: 1e9 / nanosPerUnit(type.unit)! }
+  const nanos = nanosPerUnit(type.unit);
+  return nanos
+    ? { unit: type.levelUnit, divisor: 1e9 / nanos }
     : { unit: `${type.unit} per second`, divisor: 1 };
 }
 

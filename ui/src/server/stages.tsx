@@ -1,5 +1,5 @@
 import { hasLeader, isReady, type Cluster } from "@hearth/reports/text/health";
-import { formatBytes, formatCount, formatNanos, formatNumber } from "@hearth/reports/text/numbers";
+import { formatBytes, formatCount, formatNanos, formatNumber, plural } from "@hearth/reports/text/numbers";
 import type { VNode } from "preact";
 
 import { Sparkline } from "../chart/sparkline.tsx";
@@ -24,7 +24,7 @@ const STAGES: readonly Stage[] = [
     measure: (point) => point.acceptedProfilesPerSecond,
     facts: ({ receivedBytesPerSecond = 0, rejectedProfilesPerSecond = 0 }) => ({
       Data: `${formatBytes(receivedBytesPerSecond)}/s`,
-      Rejected: `${formatNumber(rejectedProfilesPerSecond)}/s`,
+      Rejected: `${formatNumber(rejectedProfilesPerSecond)} profiles/s`,
     }),
     components: { Distributors: "distributor" },
   },
@@ -38,7 +38,7 @@ const STAGES: readonly Stage[] = [
   },
   {
     title: "Compacted",
-    unit: "in the segment queue",
+    unit: "segments waiting",
     measure: (point) => point.waitingSegments,
     facts: ({ oldestWaitingSeconds = 0, blocks = 0 }, cluster) => ({
       Oldest: oldestWaitingSeconds ? formatNanos(oldestWaitingSeconds * 1e9) : "–",
@@ -51,8 +51,8 @@ const STAGES: readonly Stage[] = [
     unit: "reads/s",
     measure: (point) => point.readsPerSecond,
     facts: ({ runningReads = 0, rejectedReadsPerSecond = 0 }) => ({
-      Running: formatCount(runningReads),
-      Rejected: `${formatNumber(rejectedReadsPerSecond)}/s`,
+      Running: plural(runningReads, "read"),
+      Rejected: `${formatNumber(rejectedReadsPerSecond)} reads/s`,
     }),
     components: { Backends: "query-backend" },
   },

@@ -13,7 +13,7 @@ export function TypeCharts({ service: { rangeTotals, selection } }: ServiceProps
   return (
     <nav class="type-charts" aria-label="Profile types">
       {typeIds.map((id) => {
-        const { name, formatLevel, formatShortLevel } = profileType(id);
+        const { name, formatLevel, formatShortLevel, levelUnit } = profileType(id);
         const { level, points } = profileTypes.find(({ profileTypeId }) => profileTypeId === id)!;
         return (
           <a
@@ -24,7 +24,7 @@ export function TypeCharts({ service: { rangeTotals, selection } }: ServiceProps
           >
             <span class="cut">{name}</span>
             <Sparkline values={points.map((point) => (point === NO_PROFILES ? NaN : point))} />
-            <small>{formatShortLevel(level)}</small>
+            <small>{`${formatShortLevel(level)}\n${levelUnit}`.trim()}</small>
           </a>
         );
       })}

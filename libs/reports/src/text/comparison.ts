@@ -12,11 +12,13 @@ export interface Scaling {
   readonly samplingInterval: number;
   readonly isSameWork: boolean;
   /**
-   * Formats a value of A, or a scaled value of B, without a unit such as "cores", which `caption`
-   * states.
+   * Formats a value of A, or a scaled value of B, without a unit such as "cores", which `unit`
+   * has.
    */
   readonly format: Format;
-  /** Explains the formatted values, such as "In cores. B is scaled to the same work as A." */
+  /** Empty if the formatted values have their unit, as "2 MB/s" and "25%" do. */
+  readonly unit: string;
+  /** Explains the formatted values, such as "Per instance." */
   readonly caption: string;
   /** The text of the flame graph's root. */
   readonly rootLabel: string;
@@ -48,13 +50,13 @@ export function scalingOf(
       samplingInterval,
       isSameWork: false,
       format,
+      unit: "",
       caption: "Shares of each side’s total.",
       rootLabel: "All  100% of each side",
     };
   }
   const levelOf = (value: number): number => (value / a.total) * a.level;
-  const rateUnit = type.levelUnit ? `In ${type.levelUnit}.` : "Per second.";
-  const unit = type.isGauge ? "Per instance." : comparison.levelsAreTotals ? "In total." : rateUnit;
+  const scope = type.isGauge ? "Per instance." : comparison.levelsAreTotals ? "In total." : "On average.";
   const levels = `All  A ${type.formatLevel(a.level)}, B ${type.formatLevel(levelOf(b.total * scale))}`;
   const isSameWork = normalization === "work";
   // A heap does not follow the load, so the server never scales a gauge to the same work.
@@ -64,7 +66,8 @@ export function scalingOf(
     samplingInterval,
     isSameWork,
     format: (value) => type.formatShortLevel(levelOf(value)),
-    caption: isRescaled ? `${unit} B is scaled to the same work as A.` : unit,
+    unit: type.levelUnit,
+    caption: isRescaled ? `${scope} B is scaled to the same work as A.` : scope,
     rootLabel: isRescaled ? `${levels} for the same work` : levels,
   };
 }

@@ -1,5 +1,11 @@
 import { isWaiting } from "@hearth/analysis/usage";
-import { commonHeapId, isGauge as isGaugeType, KNOWN_TYPES, knownType } from "@hearth/labels/known-types";
+import {
+  commonHeapId,
+  countNoun,
+  isGauge as isGaugeType,
+  KNOWN_TYPES,
+  knownType,
+} from "@hearth/labels/known-types";
 
 import { compareNames } from "./names.ts";
 import { formatBytes, formatCount, formatNanos, formatNumber, type Format } from "./numbers.ts";
@@ -21,14 +27,17 @@ export interface ProfileType {
   readonly isCpu: boolean;
   /** Whether it is wall time, locks or blocking, from which a server leaves out idle threads. */
   readonly isWaiting: boolean;
+  /** Formats a total with its unit, such as "1.50 s" or "12 objects". */
   readonly formatTotal: Format;
   /** Formats a level, given in the sample's unit. For CPU, 2e9 becomes "2.00 cores". */
   readonly formatLevel: Format;
-  /** Formats a level without the word in `levelUnit`, for axes and table columns. */
+  /** Formats a level without `levelUnit`, for axes and table columns, which must state that. */
   readonly formatShortLevel: Format;
-  /** "cores" or "threads" if the type measures time, and otherwise empty. */
+  /** "cores" or "threads" for time, a noun such as "objects" for a count, and otherwise empty. */
   readonly levelUnit: string;
 }
+
+type LevelFormats = Pick<ProfileType, "formatLevel" | "formatShortLevel" | "levelUnit">;
 
 const TITLES_IN_MENU_ORDER = [...new Set(Object.values(KNOWN_TYPES).flatMap(({ title }) => title ?? []))];
 
@@ -47,14 +56,11 @@ export function profileType(id: string): ProfileType {
   const name = knownType(id)?.title ?? [...new Set([group, sampleType])].join(" ").replaceAll("_", " ");
   const isGauge = isGaugeType(id);
   const isCpu = name === "CPU";
-  const formatTotal = formatterFor(unit);
-  const nanos = isGauge ? undefined : NANOS_PER_UNIT.get(unit);
-  const levelUnit = nanos ? (isCpu ? "cores" : "threads") : "";
-  const formatShortLevel: Format = (level) =>
-    nanos ? formatNumber((level * nanos) / 1e9) : formatTotal(level) + (isGauge ? "" : "/s");
-  const formatLevel: Format = (level) => `${formatShortLevel(level)} ${levelUnit}`.trimEnd();
-  const formats = { formatTotal, formatLevel, formatShortLevel };
-  return { id, name, unit, isGauge, isCpu, isWaiting: isWaiting(id), ...formats, levelUnit };
+  const totals = totalFormats(id);
+  const nanos = NANOS_PER_UNIT.get(unit);
+  const rates = nanos ? timeFormats(nanos, isCpu ? "cores" : "threads") : perSecond(totals);
+  const formats = { formatTotal: totals.formatLevel, ...(isGauge ? totals : rates) };
+  return { id, name, unit, isGauge, isCpu, isWaiting: isWaiting(id), ...formats };
 }
 
 /**
@@ -65,10 +71,7 @@ export function typeOfLevels(
   type: ProfileType,
   { levelsAreTotals }: { readonly levelsAreTotals?: boolean | undefined },
 ): ProfileType {
-  const { formatTotal } = type;
-  return levelsAreTotals
-    ? { ...type, formatLevel: formatTotal, formatShortLevel: formatTotal, levelUnit: "" }
-    : type;
+  return levelsAreTotals ? { ...type, ...totalFormats(type.id) } : type;
 }
 
 /** Returns the note that goes with a server's numbers, or "" if the type measures no waiting. */
@@ -84,13 +87,6 @@ export function typeNoun({ name }: ProfileType): string {
 /** Returns undefined if the pprof unit is no time. */
 export function nanosPerUnit(unit: string): number | undefined {
   return NANOS_PER_UNIT.get(unit);
-}
-
-/** Returns the format for totals in a pprof unit, such as `bytes`. */
-export function formatterFor(unit: string): Format {
-  const nanos = NANOS_PER_UNIT.get(unit);
-  if (nanos) return (value) => formatNanos(value * nanos);
-  return unit === "bytes" ? formatBytes : formatCount;
 }
 
 /** Removes duplicates, and puts the most commonly used types first. */
@@ -139,6 +135,36 @@ export function fallbackType(wanted: string, available: readonly string[]): stri
 /** Returns the value of `type` in the UI's URLs, which omit the default type. */
 export function typeParam(id: string): string {
   return id === CPU_TYPE_ID ? "" : id;
+}
+
+/** Returns the formats for values that are not divided by time. */
+function totalFormats(id: string): LevelFormats {
+  const unit = id.split(":")[2] ?? "";
+  const nanos = NANOS_PER_UNIT.get(unit);
+  if (nanos || unit === "bytes") {
+    const format: Format = nanos ? (value) => formatNanos(value * nanos) : formatBytes;
+    return { formatLevel: format, formatShortLevel: format, levelUnit: "" };
+  }
+  const noun = countNoun(id);
+  const formatLevel: Format = (value) => {
+    const count = formatCount(value);
+    return `${count} ${count === "1" ? noun.replace(/(?<=ss|ch)es$|s$/u, "") : noun}`;
+  };
+  return { formatLevel, formatShortLevel: formatCount, levelUnit: noun };
+}
+
+function perSecond({ formatLevel, formatShortLevel, levelUnit }: LevelFormats): LevelFormats {
+  return {
+    formatLevel: (level) => `${formatLevel(level)}/s`,
+    formatShortLevel: (level) => `${formatShortLevel(level)}/s`,
+    levelUnit,
+  };
+}
+
+/** Time per second is the number of cores that are busy, or of threads that run or wait. */
+function timeFormats(nanos: number, levelUnit: string): LevelFormats {
+  const formatShortLevel: Format = (level) => formatNumber((level * nanos) / 1e9);
+  return { formatLevel: (level) => `${formatShortLevel(level)} ${levelUnit}`, formatShortLevel, levelUnit };
 }
 
 function rankOf(id: string): number {

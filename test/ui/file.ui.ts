@@ -57,3 +57,11 @@ browserTest("a file can be dropped on any view, and its format can be chosen", a
     /Your code\s+50.0%\s+Standard library\s+50.0%\s+Your code seems to be main\./u,
   );
 });
+
+nightlyTest("functions of the same short name can be told apart", async (ui) => {
+  const page = await ui.open("file?list=all");
+  await open(page, "a.folded", Buffer.from("main;app::Box<int>::open 3\nmain;lib::Box<int>::open 1\n"));
+  await settle(page);
+  const names = await page.locator(".function-name bdi").allInnerTexts();
+  expect(new Set(names).size).toBe(3);
+});

@@ -9,6 +9,7 @@ import {
   type Style,
   type Table,
 } from "@hearth/reports";
+import { shortNamesFor } from "@hearth/reports/text/short-names";
 import type { Tone } from "@hearth/reports/text/verdicts";
 import stringWidth from "string-width";
 import wrapAnsi from "wrap-ansi";
@@ -110,19 +111,14 @@ function tableText(table: Table, screen: Screen): string {
   ].join("\n");
 }
 
-/** Functions of different files may share a short name. Those rows get the full names. */
 function cellsOf({ rows }: Table, style: Style): string[][] {
-  const fullNames = new Map<string, Set<string>>();
+  const names: string[] = [];
   const note = (name: string): string => {
-    const short = SHORT_NAMES.function(name);
-    fullNames.set(short, (fullNames.get(short) ?? new Set<string>()).add(name));
-    return short;
+    names.push(name);
+    return name;
   };
-  for (const { cells } of rows) renderText(cells, { ...SHORT_NAMES, function: note });
-  const distinct = (name: string): string => {
-    const short = SHORT_NAMES.function(name);
-    return fullNames.get(short)!.size > 1 ? name : short;
-  };
+  for (const { cells } of rows) renderText(cells, { ...style, function: note });
+  const distinct = shortNamesFor(names);
   return rows.map(({ cells }) => cells.map((cell) => renderText(cell, { ...style, function: distinct })));
 }
 

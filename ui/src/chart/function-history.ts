@@ -1,10 +1,11 @@
-import { NO_PROFILES, parseFunctionName, type TimeGrid } from "@hearth/analysis";
+import { NO_PROFILES, type TimeGrid } from "@hearth/analysis";
 import { errorOf } from "@hearth/analysis/estimate";
 import type { GetFunctionHistoryResponse } from "@hearth/proto/hearth/v1";
 import type { Json } from "@hearth/reports/text/api";
 import { equals, formatFilters } from "@hearth/reports/text/filters";
 import { NO_VALUE } from "@hearth/reports/text/names";
 import { profileType } from "@hearth/reports/text/profile-types";
+import { shortNamesFor } from "@hearth/reports/text/short-names";
 
 import { analysisService } from "../api/client.ts";
 import { filtersOf } from "../selection/sample-ids.ts";
@@ -125,8 +126,9 @@ export function levelsOn(grid: TimeGrid, { startMs = 0 }: History, points: reado
 
 /** Returns a series for each top function, and one for what they leave of the total. */
 export function topSeries(grid: TimeGrid, history: History): FunctionSeries[] {
+  const shorten = shortNamesFor((history.functions ?? []).map(({ name = "" }) => name));
   const top = (history.functions ?? []).map(({ name = "", points, errors }, index) => ({
-    name: parseFunctionName(name).short,
+    name: shorten(name),
     functionName: name,
     levels: levelsOn(grid, history, points),
     errors: history.estimate && levelsOn(grid, history, errors),

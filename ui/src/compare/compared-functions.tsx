@@ -5,6 +5,7 @@ import { hideIdleRows } from "@hearth/reports/text/idle";
 import { capitalize } from "@hearth/reports/text/names";
 import { formatSigned } from "@hearth/reports/text/numbers";
 import type { ProfileType } from "@hearth/reports/text/profile-types";
+import { shortNamesFor } from "@hearth/reports/text/short-names";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
@@ -14,6 +15,7 @@ import {
   FunctionName,
   listedFunctionOf,
   rowHandlers,
+  shortNamesOfCalls,
   VirtualList,
 } from "../profile/function-rows.tsx";
 import { ChoiceButtons, IdleNote, useShowsIdle } from "../profile/list-controls.tsx";
@@ -31,7 +33,7 @@ interface ComparedFunctionsProps {
  * change in load is factored out, have a confidence interval.
  */
 export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFunctionsProps): VNode {
-  const { scale, samplingInterval, format, caption, isSameWork } = scaling;
+  const { scale, samplingInterval, format, unit, caption, isSameWork } = scaling;
   const { get } = useAddress();
   const sort = get("sort", "delta");
   const busy = useMemo(() => {
@@ -57,11 +59,12 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
       sort === "a" || sort === "b" ? y[sort] - x[sort] : Math.abs(y.delta) - Math.abs(x.delta),
     );
   }, [listed, functions, scale, isSameWork, isOwnOnly, sort]);
+  const shorten = useMemo(() => shortNamesFor(functions.map(({ name }) => name)), [functions]);
   const formatBound = (change: number): string => formatSigned(change * listed.a.total, format);
   return (
     <section class="functions fill" aria-label="Functions">
       <div class="function-row list-head">
-        <span title={caption}>Total, including calls</span>
+        <span title={caption}>{capitalize(unit || "total")}, including calls</span>
         <ChoiceButtons parameter="sort" value={sort} labels={{ a: "A", b: "B", delta: "Change" }} />
       </div>
       {busy.note && !isOwnOnly && !get("find") && <IdleNote note={busy.note} />}
@@ -77,7 +80,7 @@ export function ComparedFunctions({ listed, scaling, isOwnOnly }: ComparedFuncti
           return (
             <>
               <span class={isNoise ? "call-name noise" : "call-name"}>
-                <FunctionName name={row.name} origin={row.owner} />
+                <FunctionName name={row.name} origin={row.owner} shorten={shorten} />
                 {isSameWork && (
                   <small class="interval quiet">
                     likely {formatBound(row.sameWorkChangeLow)} to {formatBound(row.sameWorkChangeHigh)}{" "}
@@ -105,6 +108,7 @@ interface CallListProps {
 /** Lists the calls whose cost differs between A and B. The last row has the rest of the change. */
 export function CallList({ difference, type }: CallListProps): VNode {
   const { rows, rest, restName } = changedCalls(difference, MAX_ROWS, useShowsIdle());
+  const shorten = shortNamesOfCalls(rows);
   return (
     <div class="call-list" role="group" aria-label="Parts of the difference">
       {rows.map((row) => (
@@ -116,7 +120,7 @@ export function CallList({ difference, type }: CallListProps): VNode {
           )}
         >
           <Amounts {...row} type={type} />
-          <CallName {...row} />
+          <CallName {...row} shorten={shorten} />
         </button>
       ))}
       <p class="cause">

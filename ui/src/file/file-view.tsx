@@ -2,7 +2,7 @@ import { FILE_FORMATS, FORMATS, listDetectedFormats, type FileFormat } from "@he
 import { typesOfFile } from "@hearth/reports/text/file-types";
 import { capitalize } from "@hearth/reports/text/names";
 import { formatBytes } from "@hearth/reports/text/numbers";
-import { formatterFor } from "@hearth/reports/text/profile-types";
+import { profileType } from "@hearth/reports/text/profile-types";
 import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 
@@ -10,6 +10,7 @@ import { setParams, useAddress } from "../address/router.ts";
 import { useStore } from "../browser/store.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
+import { onDemand } from "../controls/on-demand.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
 import { ProfileExportMenu } from "../export/export-menu.tsx";
 import type { TaskResult } from "../local-profile/profile-worker.ts";
@@ -20,6 +21,8 @@ import { isDraggingFile } from "./dropped-files.ts";
 import { currentFile, openFile, type OpenFile } from "./open-file.ts";
 
 import "./file.css";
+
+const FileLines = onDemand(async () => (await import("../lines/lines.tsx")).FileLines);
 
 const INVITATION = `${listDetectedFormats()}, gzipped or not. The file stays in this browser.`;
 
@@ -58,7 +61,7 @@ function FileProfile({ id, file, worker, content, prefixes }: FileProfileProps):
   const { typeIds, defaultIndex } = typesOfFile(format, sampleTypes);
   const sample = useAddress().get("sample");
   const index = sample && typeIds[Number(sample)] ? Number(sample) : defaultIndex;
-  const { type, unit } = sampleTypes[index]!;
+  const { type } = sampleTypes[index]!;
   const load = (options: SourceOptions): Promise<TaskResult<"analyze">> =>
     worker.run("analyze", index, { ...options, prefixes });
   const local: LocalFile = {
@@ -91,7 +94,14 @@ function FileProfile({ id, file, worker, content, prefixes }: FileProfileProps):
       ))}
       <ProfilePanel
         source={{ key: ["file", id, index, prefixes], file: local, load }}
-        format={formatterFor(unit)}
+        format={profileType(local.typeId).formatTotal}
+        lines={
+          <FileLines
+            fileKey={[id, index]}
+            typeId={local.typeId}
+            load={(functionName) => worker.run("lines", index, functionName)}
+          />
+        }
       />
     </>
   );

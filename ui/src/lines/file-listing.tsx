@@ -1,5 +1,5 @@
-import { parseFunctionName } from "@hearth/analysis";
 import { formatShare, plural, type Format } from "@hearth/reports/text/numbers";
+import { shortNamesFor } from "@hearth/reports/text/short-names";
 import {
   describeMismatch,
   listRows,
@@ -166,6 +166,7 @@ function Callees({
 }): VNode | null {
   const callees = listCallees(cost, context);
   if (callees.length === 0) return null;
+  const shorten = shortNamesFor(callees.map(({ name }) => name));
   const shareOf = (value = 0): string => formatShare(value / (context.version.profileTotal ?? 0));
   return (
     <ul class="line-callees">
@@ -173,7 +174,7 @@ function Callees({
         <li key={name} class={isCause ? "is-cause" : undefined}>
           calls{" "}
           <a class="link" title={name} href={linkWith({ fn: name, line: "" })}>
-            {parseFunctionName(name).short}
+            {shorten(name)}
           </a>{" "}
           {(callees.length > 1 || shareOf(total) !== shareOf(cost.total)) && shareOf(total)}
           {isCause && <span class="more"> · causes the regression</span>}

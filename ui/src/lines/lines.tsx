@@ -1,16 +1,18 @@
+import type { GetLineCostsResponse } from "@hearth/proto/hearth/v1";
 import type { SettingsService } from "@hearth/proto/settings/v1";
+import type { Json } from "@hearth/reports/text/api";
 import { NO_VALUE } from "@hearth/reports/text/names";
 import { formatShare } from "@hearth/reports/text/numbers";
-import { profileType, typeNoun } from "@hearth/reports/text/profile-types";
+import { type ProfileType, profileType, typeNoun } from "@hearth/reports/text/profile-types";
 import { groupByFile, MAX_FILES_WITH_SOURCE } from "@hearth/reports/text/source-listing";
 import { reportsOnlyFirstLine, shortVersion } from "@hearth/reports/text/verdicts";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { setParams } from "../address/router.ts";
+import { setParams, useAddress } from "../address/router.ts";
 import { analysisService, createClient } from "../api/client.ts";
 import { may } from "../api/config.ts";
-import { invalidateQueries, useQuery } from "../api/use-query.ts";
+import { invalidateQueries, type Query, useQuery } from "../api/use-query.ts";
 import { FormError } from "../controls/form.tsx";
 import { MenuButton, MenuItem, useCloseMenu } from "../controls/menu.tsx";
 import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
@@ -43,28 +45,49 @@ export interface LinesProps {
   readonly isSecondary?: boolean;
 }
 
+export interface FileLinesProps {
+  /** A JSON value that identifies the file and its sample type. */
+  readonly fileKey: unknown;
+  readonly typeId: string;
+  readonly load: (functionName: string) => Promise<Costs>;
+}
+
+type Costs = Json<GetLineCostsResponse>;
+
+interface ListingProps extends Omit<LinesProps, "selection" | "functionName"> {
+  /** The name and type belong to the result, which stays on screen while the next one is loading. */
+  readonly query: Query<Costs & { readonly functionName: string; readonly type: ProfileType }>;
+  readonly links?: LinkSettings | undefined;
+  readonly isFiltered?: boolean;
+}
+
 /** Shows what each line of a function costs, beside the source if that is available. */
-export function Lines({
-  selection,
-  functionName,
-  line,
-  version,
-  events = [],
-  isSecondary,
-}: LinesProps): VNode {
+export function Lines({ selection, functionName, ...rest }: LinesProps): VNode {
   const links = useLinkSettings();
   const request = { ...analysisFields(selection), functionName };
-  const query = useQuery(["line costs", request], async (signal) => {
-    const {
-      versions = [],
-      versionCount = 0,
-      estimate,
-    } = await analysisService("getLineCosts", request, signal);
-    return { versions, versionCount, estimate, functionName, type: profileType(selection.typeId) };
-  });
+  const query = useQuery(["line costs", request], async (signal) => ({
+    ...(await analysisService("getLineCosts", request, signal)),
+    functionName,
+    type: profileType(selection.typeId),
+  }));
+  return <Listing {...rest} query={query} links={links} isFiltered={Boolean(selection.filter)} />;
+}
+
+/** Like {@link Lines}, for the selected function of a local file. It asks the server for nothing. */
+export function FileLines({ fileKey, typeId, load }: FileLinesProps): VNode {
+  const functionName = useAddress().get("fn");
+  const query = useQuery(["file lines", fileKey, functionName], async () => ({
+    ...(await load(functionName)),
+    functionName,
+    type: profileType(typeId),
+  }));
+  return <Listing query={query} />;
+}
+
+function Listing({ query, links, isFiltered, line, version, events = [], isSecondary }: ListingProps): VNode {
   return (
     <Pane class="lines fill" query={query}>
-      {({ versions, versionCount, estimate, functionName: name, type }) => {
+      {({ versions = [], versionCount = 0, estimate, functionName: name, type }) => {
         const wanted = versions.find((each) => (each.version || NO_VALUE) === version);
         const selected = wanted ?? versions[0];
         if (!selected)
@@ -75,7 +98,7 @@ export function Lines({
           );
         const files = groupByFile(selected.lines ?? []);
         const scope = selected.version ? ` in version ${shortVersion(selected.version)} alone` : "";
-        const meaning = `Percentages are shares of all ${typeNoun(type)}${scope}${selection.filter ? ", after the filters" : ""}`;
+        const meaning = `Percentages are shares of all ${typeNoun(type)}${scope}${isFiltered ? ", after the filters" : ""}`;
         return (
           <>
             <div class="lines-head" title={meaning}>

@@ -2,6 +2,9 @@
 import {
   analyzeProfile,
   identifyWeightedTree,
+  joinRuns,
+  reportLineCosts,
+  sumLines,
   type AnalysisOptions,
   type WeightedCallTree,
 } from "@hearth/analysis";
@@ -26,6 +29,10 @@ const TASKS = {
   },
   analyze: (index: number, options: AnalysisOptions) =>
     analyzeProfile((identified[index] ??= identifyWeightedTree(opened[index]!.tree)), options),
+  lines(index: number, functionName: string) {
+    const { tree, aggregates } = joinRuns([opened[index]!]);
+    return reportLineCosts(sumLines(tree, aggregates, functionName), []);
+  },
   write: (index: number, format: StackFormat, caption: string) =>
     writeStacks({ ...opened[index]!, caption }, format),
 };

@@ -2,6 +2,7 @@ import type { LibraryTotal, Origin, ProfileAnalysis } from "@hearth/analysis";
 import { withoutIdleRows } from "@hearth/reports/text/idle";
 import { LIBRARIES_EXPLANATION } from "@hearth/reports/text/names";
 import { type Format, formatShare } from "@hearth/reports/text/numbers";
+import { shortNamesFor } from "@hearth/reports/text/short-names";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
@@ -11,7 +12,13 @@ import { MenuItem } from "../controls/menu.tsx";
 import { copyText } from "../controls/toast.tsx";
 import { OriginSwatch } from "../flame/origin-swatch.tsx";
 import { OwnCodeItems } from "../own-code/own-code-items.tsx";
-import { CallName, FunctionName, listedFunctionOf, VirtualList } from "./function-rows.tsx";
+import {
+  CallName,
+  FunctionName,
+  listedFunctionOf,
+  shortNamesOfCalls,
+  VirtualList,
+} from "./function-rows.tsx";
 import { ChoiceButtons, IdleNote, useShowsIdle } from "./list-controls.tsx";
 import { ownShareOf } from "./own-share.ts";
 import { FunctionMenuItems } from "./stack-filter-controls.tsx";
@@ -85,6 +92,7 @@ export function FunctionList(props: FunctionListProps): VNode {
 function Calls({ analysis, listed, format }: FunctionListProps): VNode {
   const { callCount, total } = listed;
   const calls = useMemo(() => listed.calls.filter((call) => call.caller), [listed]);
+  const shorten = useMemo(() => shortNamesOfCalls(calls), [calls]);
   return (
     <VirtualList
       rows={calls}
@@ -96,7 +104,7 @@ function Calls({ analysis, listed, format }: FunctionListProps): VNode {
     >
       {(call) => (
         <>
-          <CallName {...call} />
+          <CallName {...call} shorten={shorten} />
           <Amount value={call.value} largest={calls[0]!.value} total={total} format={format} />
         </>
       )}
@@ -112,6 +120,7 @@ function Functions({
 }: FunctionListProps & { sort: "self" | "total" }): VNode {
   const { functions, functionCount, total } = listed;
   const rows = useMemo(() => functions.toSorted((a, b) => b[sort] - a[sort]), [functions, sort]);
+  const shorten = useMemo(() => shortNamesFor(functions.map(({ name }) => name)), [functions]);
   return (
     <VirtualList
       rows={rows}
@@ -123,7 +132,7 @@ function Functions({
     >
       {(row) => (
         <>
-          <FunctionName name={row.name} origin={row.owner} />
+          <FunctionName name={row.name} origin={row.owner} shorten={shorten} />
           <Amount label="self" value={row.self} largest={functions[0]!.self} total={total} format={format} />
           <Amount label="total" value={row.total} largest={total} total={total} format={format} />
         </>

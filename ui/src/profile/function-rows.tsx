@@ -1,5 +1,6 @@
 import { parseFunctionName, type CallPair, type Origin } from "@hearth/analysis";
 import { plural } from "@hearth/reports/text/numbers";
+import { type Shorten, shortNamesFor } from "@hearth/reports/text/short-names";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
@@ -105,13 +106,20 @@ export function rowHandlers(
   };
 }
 
-export function FunctionName({ name, origin }: { name: string; origin: Origin }): VNode {
-  const parsed = parseFunctionName(name);
+export function FunctionName({
+  name,
+  origin,
+  shorten,
+}: {
+  name: string;
+  origin: Origin;
+  shorten: Shorten;
+}): VNode {
   return (
     <span class="function-name" title={name}>
-      <OriginSwatch origin={origin} packageName={parsed.package} />
+      <OriginSwatch origin={origin} packageName={parseFunctionName(name).package} />
       <span class="cut">
-        <bdi>{parsed.short}</bdi>{" "}
+        <bdi>{shorten(name)}</bdi>{" "}
       </span>
     </span>
   );
@@ -121,17 +129,21 @@ export function FunctionName({ name, origin }: { name: string; origin: Origin })
  * Names a call pair (the last function of the user's own code on a stack, and its callee) on two
  * lines, such as "promo.(*Rule).Matches", "calls regexp.MustCompile".
  */
-export function CallName(pair: CallPair): VNode {
-  const { caller, callee, owner } = pair;
-  const call = callee ? `calls ${parseFunctionName(callee).short}` : "in the function itself";
+export function CallName(pair: CallPair & { readonly shorten: Shorten }): VNode {
+  const { caller, callee, owner, shorten } = pair;
+  const call = callee ? `calls ${shorten(callee)}` : "in the function itself";
   return (
     <span class="call-name">
-      <FunctionName name={listedFunctionOf(pair)} origin={owner} />
+      <FunctionName name={listedFunctionOf(pair)} origin={owner} shorten={shorten} />
       <small class="quiet cut" title={callee}>
         {caller ? call : "runs outside your code"}{" "}
       </small>
     </span>
   );
+}
+
+export function shortNamesOfCalls(pairs: readonly CallPair[]): Shorten {
+  return shortNamesFor(pairs.flatMap(({ caller, callee }) => [caller, callee]));
 }
 
 /** Returns the function that a call pair is listed under. */

@@ -51,7 +51,7 @@ export interface ProfilePanelProps {
   readonly hasLabelsTab?: boolean;
   /** How many versions of the service the profile adds up. */
   readonly versionCount?: number | undefined;
-  /** The selected function's lines. A local file has none. */
+  /** The selected function's lines. */
   readonly lines?: VNode;
   /** The names of the functions that explain a change, the most important first. */
   readonly causes?: readonly string[] | undefined;

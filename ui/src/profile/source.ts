@@ -19,7 +19,7 @@ export interface LocalFile {
 export interface Source<Result extends Graphs = ProfileAnalysis> {
   /** A JSON value that identifies the data. Results are cached under this key. */
   readonly key: unknown;
-  /** The stored profiles (B in a comparison). A local file has none, and so no lines or filters. */
+  /** The stored profiles (B in a comparison). A local file has none, and so no filters. */
   readonly selection?: Selection;
   /** Side A of a comparison. */
   readonly baseline?: Selection;

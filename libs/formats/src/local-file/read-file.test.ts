@@ -31,3 +31,23 @@ it("does not blame curl for a truncated pprof file", async () => {
   const file = new Blob([Uint8Array.of(0x32, 0, 0x12, 0x7f)]);
   await expect(readFile(file)).rejects.toThrow(/0x3200127f; it may be truncated, or in another format$/u);
 });
+
+it.each([
+  {
+    name: "perf samples without a period",
+    content: "app 1 1.000000: cpu-clock:\n\t 1234 main (/a)\n\n",
+    want: /add period to perf script -F$/u,
+  },
+  { name: "a truncated form", content: "--x\r\nContent-", want: /^The saved form is corrupt or incomplete/u },
+  {
+    name: "huge JSON",
+    content: `{"nodes":[{"id":1,"callFrame":{}}${",{}".repeat(6e6)}],"startTime":0}`,
+    want: /too much memory: limit=\d+ bytes(?:;|$)/u,
+  },
+])("what it says about $name mentions no upload and no server", async ({ content, want }) => {
+  const text = await readFile(new File([content], "a.cpuprofile")).then(
+    ({ warnings }) => warnings.join(),
+    (error: Error) => error.message,
+  );
+  expect(text).toMatch(want);
+});

@@ -61,15 +61,16 @@ export async function readFile(
   return { format: file.format, profiles: trees, warnings, losses };
 }
 
-/** pprof is decoded by the code that serves requests, whose remedies don't fit here. */
+/** Files are decoded by the code that serves requests, whose settings and remedies don't all fit here. */
 function treesOf(file: ProfileFile, options: MeasurementOptions): CallTrees {
   try {
     return callTreesOf(file, options);
   } catch (cause) {
-    if (file.format !== "pprof" || !(cause instanceof FormatError)) throw cause;
-    throw new FormatError(problemOf(cause.rejection), "it may be truncated, or in another format", {
-      cause,
-    });
+    if (!(cause instanceof FormatError)) throw cause;
+    const problem = problemOf(cause.rejection).replace(" (follows -memory-limit)", "");
+    const remedy =
+      file.format === "pprof" ? "it may be truncated, or in another format" : cause.rejection.remedy;
+    throw new FormatError(problem, remedy, { cause });
   }
 }
 

@@ -100,7 +100,9 @@ async function unzstd(file: Blob): Promise<Blob> {
 
 async function profileInForm(body: Blob, boundary: string): Promise<Blob> {
   const headers = { "Content-Type": `multipart/form-data; boundary="${boundary}"` };
-  const form = await new Response(body, { headers }).formData();
+  const form = await new Response(body, { headers }).formData().catch((cause: unknown) => {
+    throw new InvalidArgumentError("The saved form is corrupt or incomplete.", { cause });
+  });
   const part = form.get("profile") ?? form.get("jfr");
   if (part === null) throw new InvalidArgumentError('The form has no part named "profile" or "jfr".');
   return new Blob([part]);

@@ -172,3 +172,12 @@ nightlyTest("a scheduled job is named, but is no event", async (ui) => {
   const row = page.getByRole("row", { name: /recommendations/u });
   expect(await row.locator(".column-event").innerHTML()).toMatch(/^<span[^>]*>Recurring spikes/u);
 });
+
+nightlyTest("on a phone, every service has a change, or says why not", async (ui) => {
+  for (const path of ["", "?from=now-7d"]) {
+    const page = await ui.open(path, { size: "phone" });
+    expect((await page.locator("td.column-delta").allInnerTexts()).map((text) => text.trim())).not.toContain(
+      "",
+    );
+  }
+});

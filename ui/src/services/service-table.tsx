@@ -58,7 +58,7 @@ export function ServiceTable({
             <th class="column-trend" title={canCompare(rows) ? `Gray is the previous ${period}` : undefined}>
               Trend
             </th>
-            <SortHeader order="level" label={type.isGauge ? "Per instance" : type.levelUnit || "Rate"} />
+            <SortHeader order="level" label={type.levelUnit || (type.isGauge ? "Per instance" : "Rate")} />
             <SortHeader order="delta" label={isPhone ? "Change" : `Mean vs. previous ${period}`} />
             <th class="column-event hide-phone">What happened</th>
             <th class="column-types hide-medium">Profiles</th>
@@ -142,7 +142,9 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
         {hasType && type.formatShortLevel(row.level)}
         <small class="quiet">{describeActivity(row.activeMs, spanMs)}</small>
       </td>
-      <td class="column-delta">{hasType && <PeriodChange overview={overview} row={row} />}</td>
+      <td class="column-delta">
+        {hasType ? <PeriodChange overview={overview} row={row} /> : <span class="quiet">–</span>}
+      </td>
       <td class="column-event">
         {listed.map((each) => (
           <EventSummary
@@ -173,14 +175,14 @@ function PeriodChange({ overview, row }: RowProps): VNode {
   const { level, previousLevel = 0, periodChange } = row;
   const direction = directionOf(row);
   if (level === 0 && !row.typeIds.includes(row.typeId)) return <span class="quiet">stopped</span>;
-  if (periodChange === undefined) return <span class="quiet hide-phone">no earlier data</span>;
+  if (periodChange === undefined) return <span class="quiet">no earlier data</span>;
   if (direction === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">same</span>;
-  const amount = formatSigned(level - previousLevel, overview.type.formatShortLevel);
+  const amount = formatSigned(level - previousLevel, overview.type.formatLevel);
   // The "What happened" column already shows a percentage, and a second one would confuse.
   if (row.events.some(({ type }) => type !== "spike"))
     return (
-      <span class="quiet hide-phone">
-        {amount} <span class="period-change" />
+      <span class="quiet">
+        {amount} <span class="period-change hide-phone" />
       </span>
     );
   // Color the number only if the service's own change and its change relative to the fleet (the

@@ -1,5 +1,7 @@
+import { exec } from "node:child_process";
 import { renameSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 
 import { expect } from "@jest/globals";
 import type { Page } from "playwright-core";
@@ -42,6 +44,47 @@ browserTest("a rejected push and a component that is not ready appear without a 
   renameSync(join(server.dir, "bucket"), join(server.dir, "unmounted"));
   await eventually(async () => expect(await headline(page)).toBe("The server is not ready"));
   await saveScreenshot(page, "server-not-ready");
+});
+
+for (const [path, content] of [
+  ["status", "Everything works"],
+  ["metastore-nodes", "1 of 1 nodes responded"],
+] as const) {
+  nightlyTest(`/${path} notices an outage, and its end`, async (ui) => {
+    ui.allowErrors(/ERR_FAILED/u);
+    const page = await ui.open(path === "status" ? "" : path, {
+      server: await ui.startServer(),
+      willRoute: true,
+    });
+    await page.route("**", (route) => route.abort());
+    if (path === "status") await page.getByRole("link", { name: "Server", exact: true }).click();
+    await page.getByRole("alert").getByText("The server could not be reached.").waitFor();
+    expect(await page.innerText("main")).not.toContain(content);
+    await page.unrouteAll();
+    await page.getByText(content).waitFor();
+  });
+}
+
+nightlyTest("an operator sees the server's health without a tenant, and a list of tenants", async (ui) => {
+  const server = await ui.startServer(["-auth.multitenancy-enabled=true"]);
+  for (const tenant of ["globex", "acme"]) await pushOneCore(server.url, `${tenant}-cart`, tenant);
+  const page = await ui.open("status", { server });
+  expect(await headline(page)).toBe("Everything works");
+  await page.getByRole("button", { name: "acme" }).waitFor();
+  await saveScreenshot(page, "server-tenants");
+  await choose(page, "acme");
+  await page.getByRole("link", { name: "acme-cart" }).waitFor();
+  await choose(page, "Tenant acme");
+  await page.getByLabel("Tenant ID").fill("glo");
+  await eventually(async () =>
+    expect(await page.locator("dialog > div > button").allInnerTexts()).toEqual(["globex"]),
+  );
+});
+
+nightlyTest("the example for curl needs no other program", async (ui) => {
+  const page = await ui.open("status", { server: await ui.startServer() });
+  await promisify(exec)(await page.innerText(".send pre"));
+  await page.getByRole("link", { name: "my-service" }).waitFor();
 });
 
 nightlyTest("arrivals are polled if a proxy blocks the stream", async (ui) => {

@@ -197,11 +197,24 @@ nightlyTest("operators return to their page, and see rejected pushes but no form
   expect(await accessibilityFindings(page)).toEqual([]);
   await page.goto("./");
   await page.getByText("The token watcher does not have the role read").waitFor();
+  expect(await page.innerText("main")).not.toContain("Ask an operator");
+  await choose(page, "See the server’s health");
+  await page.getByRole("region", { name: "Processes" }).waitFor();
 
   await page.goto("sign-in?return=deletions");
   await signIn(page, "janitor");
   await page.getByRole("region", { name: "Earlier deletions" }).getByText("None").waitFor();
   await saveScreenshot(page, "sign-in-deletions");
+});
+
+nightlyTest("on a phone, the operator pages have the header of the views", async (ui) => {
+  const page = await open(ui, "status", { size: "phone" });
+  await signIn(page, "watcher");
+  const account = page.getByRole("button", { name: "watcher" });
+  const placesOf = async () => [await account.boundingBox(), await page.getByLabel("theme").boundingBox()];
+  const want = await placesOf();
+  await page.goto("metastore-nodes");
+  await eventually(async () => expect(await placesOf()).toEqual(want));
 });
 
 nightlyTest("a forged cookie and foreign return addresses lead nowhere", async (ui) => {

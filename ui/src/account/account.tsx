@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 
+import { linkTo } from "../address/router.ts";
 import { useConfig } from "../api/config.ts";
 import { chosenTenant, request } from "../api/http.ts";
 import { hasRole, session, signInLink } from "../api/session.ts";
@@ -52,14 +53,24 @@ export function NoAccess({ need }: { readonly need: UiRole }): VNode {
       <h1 class="sr">No access</h1>
       <p>
         {who} does not have the role <code>{need}</code>
-        {tenant && ` in the tenant ${tenant}`}. Ask an operator for it
+        {tenant && ` in the tenant ${tenant}`}. {howToGetRole()}
         {tenant && hasRole(need, "") && ", or switch the tenant at the top"}.
       </p>
+      {need === "read" && hasRole("monitor", "") && (
+        <a class="button main" href={linkTo("status")}>
+          See the server’s health
+        </a>
+      )}
       <button class="button" onClick={signIn}>
         {type === "anonymous" ? "Sign in" : "Sign in as somebody else"}
       </button>
     </EmptyState>
   );
+}
+
+/** Somebody who may monitor the server is an operator, and has nobody else to ask. */
+export function howToGetRole(): string {
+  return hasRole("monitor", "") ? "Add it in the server’s -auth.file" : "Ask an operator for it";
 }
 
 function signIn(): void {

@@ -42,6 +42,9 @@ export const pendingLoads = new Store<readonly PendingLoad[]>([]);
 /** The API requests behind each result that is on the screen. */
 export const visibleCalls = new Store<readonly (readonly Call[])[]>([]);
 
+/** A repeated query that takes longer than this must no longer pass off its last result as current. */
+const MAX_REFRESH_WAIT_MS = 20_000;
+
 const cache = new QueryCache();
 const generation = new Store(0);
 
@@ -102,7 +105,7 @@ function addTo<T>(list: Store<readonly T[]>, item: T): () => void {
 }
 
 /** Runs `load` once or repeatedly, until the returned function is called. Runs never overlap. */
-function startLoading<T>(
+export function startLoading<T>(
   load: (signal: AbortSignal) => Promise<T>,
   refreshMs: number | undefined,
   calls: Call[],
@@ -110,15 +113,19 @@ function startLoading<T>(
 ): () => void {
   const controller = new AbortController();
   callsBySignal.set(controller.signal, calls);
-  let isRunning = false;
+  let runningSinceMs: number | undefined;
   const run = async (): Promise<void> => {
-    if (isRunning) return;
-    isRunning = true;
+    if (runningSinceMs !== undefined) {
+      if (monotonicMs() - runningSinceMs > MAX_REFRESH_WAIT_MS)
+        report({ error: new Error("The server is not responding.") });
+      return;
+    }
+    runningSinceMs = monotonicMs();
     const outcome = await load(controller.signal).then(
       (data) => ({ data }),
       (error: unknown) => ({ error: error instanceof Error ? error : new Error(String(error)) }),
     );
-    isRunning = false;
+    runningSinceMs = undefined;
     if (!controller.signal.aborted) report({ ...outcome, calls: calls.splice(0) });
   };
   void run();

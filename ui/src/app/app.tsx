@@ -61,9 +61,9 @@ export function App(): VNode {
         <Pane class="fill" query={config}>
           {() => {
             const content = <CurrentView key={`${view} ${tenant}`} />;
-            if (view === "file") return content;
-            if (may("read")) return tenant ? content : <TenantRequired need="read" />;
-            return view === "status" && may("monitor") ? content : <NoAccess need="read" />;
+            if (view === "file" || (view === "status" && may("monitor"))) return content;
+            if (!may("read")) return <NoAccess need="read" />;
+            return tenant ? content : <TenantRequired need="read" />;
           }}
         </Pane>
         <WaitTimer />

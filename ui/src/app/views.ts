@@ -18,10 +18,14 @@ const FunctionsView = onDemand(async () => (await import("../functions/functions
 const FileView = onDemand(async () => (await import("../file/file-view.tsx")).FileView);
 const ServerView = onDemand(async () => (await import("../server/server-view.tsx")).ServerView);
 
-/** Loads the views that most visits lead to, so that a click on a link does not wait for them. */
+/**
+ * Loads the views that most visits lead to, so that a click on a link does not wait for them. The
+ * Server view is wanted during an outage, when its code can no longer be loaded.
+ */
 export function preloadCommonViews(): void {
   ServiceView.preload();
   CompareView.preload();
+  ServerView.preload();
 }
 
 export const VIEWS: Readonly<Record<View, ViewDefinition>> = {

@@ -14,10 +14,9 @@ export function SendInstructions(): VNode {
   const { multitenancyEnabled, tenant } = useConfig();
   const [chosen, setChosen] = useState(0);
   const needsToken = session.value !== null;
-  // A query may name several tenants, but a push names exactly one.
-  const snippets = snippetsFor(serverUrl(), multitenancyEnabled ? tenant.replace(/\|.*/u, "") : "", {
-    needsToken,
-  });
+  // A query may name several tenants, but a push names exactly one. An operator may have chosen none.
+  const sender = tenant.replace(/\|.*/u, "") || "my-tenant";
+  const snippets = snippetsFor(serverUrl(), multitenancyEnabled ? sender : "", { needsToken });
   const { code, hint } = snippets[chosen]!;
   return (
     <div class="send">

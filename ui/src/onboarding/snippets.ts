@@ -28,14 +28,11 @@ export function snippetsFor(
   return [
     {
       name: "curl",
-      hint: "Any pprof file from the last hour will do. It appears within seconds.",
-      code: `# Record a profile of a Go program.
-curl -o cpu.pb.gz \\
-  'http://localhost:6060/debug/pprof/profile?seconds=10'
-
-# Send the profile.
-curl --data-binary @cpu.pb.gz ${withTenant(`-H ${shellWord(`X-Scope-OrgID: ${tenant}`)} `)}\\${withToken('\n  -H "Authorization: Bearer $HEARTH_TOKEN" \\')}
-  '${url}/ingest?name=my-service&format=pprof'`,
+      hint: "It appears within seconds. To send a file of your own, use --data-binary @cpu.pprof, and keep only the name in the URL.",
+      code: `# A small profile: each line is a stack and its number of samples.
+printf 'main;parse 300\\nmain;render 100\\n' |
+curl --data-binary @- ${withTenant(`-H ${shellWord(`X-Scope-OrgID: ${tenant}`)} `)}\\${withToken('\n  -H "Authorization: Bearer $HEARTH_TOKEN" \\')}
+  '${url}/ingest?name=my-service&sampleRate=100'`,
     },
     {
       name: "Go",

@@ -12,8 +12,11 @@ import * as compaction from "./compaction-report.ts";
 import type { CorruptBlockReport } from "./page-data.ts";
 import { Action, postForm, Summary, Table, usePageJson } from "./widgets.tsx";
 
+/** The report costs the metastore's leader more than the other pages do. */
+const COMPACTION_REFRESH_MS = 30_000;
+
 export function Compaction(): VNode {
-  const query = usePageJson<compaction.Report>("compaction?blocks");
+  const query = usePageJson<compaction.Report>("compaction?blocks", COMPACTION_REFRESH_MS);
   return <Pane query={query}>{(report) => <CompactionReport {...report} />}</Pane>;
 }
 

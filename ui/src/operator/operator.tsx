@@ -9,9 +9,10 @@ import "./operator.css";
 
 import { render, type VNode } from "preact";
 
-import { Account, NoAccess } from "../account/account.tsx";
+import { Account, howToGetRole, NoAccess } from "../account/account.tsx";
 import { loadConfig, may, useConfig } from "../api/config.ts";
 import { request } from "../api/http.ts";
+import { fetchServedPages } from "../api/operator-api.ts";
 import type { ServedPages } from "../api/served-pages.ts";
 import { session } from "../api/session.ts";
 import { useQuery } from "../api/use-query.ts";
@@ -22,7 +23,7 @@ import { IconButton } from "../controls/icon.tsx";
 import { Pane } from "../controls/pane.tsx";
 import { Toasts } from "../controls/toast.tsx";
 import { ChangedSettings, Processes, RejectedPushes, useCluster } from "../server/cluster-sections.tsx";
-import { fetchServedPages, ServerNav } from "../server/server-nav.tsx";
+import { ServerNav } from "../server/server-nav.tsx";
 import { Stages } from "../server/stages.tsx";
 import { Compaction, CorruptBlocks } from "./block-pages.tsx";
 import { Deletions } from "./deletions.tsx";
@@ -44,7 +45,7 @@ function Header(served: ServedPages): VNode {
     <>
       <header class="top">
         <a class="brand" href={served.hasViews ? "./" : "admin"} aria-label="Hearth">
-          <span class="hide-phone">Hearth</span>
+          <span>Hearth</span>
         </a>
         <nav aria-label="Views">
           {served.hasViews &&
@@ -54,8 +55,10 @@ function Header(served: ServedPages): VNode {
               </a>
             ))}
         </nav>
-        <TenantButton need="delete" />
-        <Account />
+        <div class="top-tools">
+          <TenantButton need="delete" />
+          <Account />
+        </div>
         <IconButton icon="sun" label="Switch the theme" onClick={toggleTheme} />
       </header>
       <ServerNav {...served} />
@@ -104,7 +107,7 @@ function TenantDeletions(): VNode {
 function Forbidden({ reason, signInUrl }: Record<"reason" | "signInUrl", string>): VNode {
   return (
     <p class="intro">
-      {reason} Ask an operator for this role, or <a href={signInUrl}>sign in as somebody else</a>.
+      {reason} {howToGetRole()}, or <a href={signInUrl}>sign in as somebody else</a>.
     </p>
   );
 }

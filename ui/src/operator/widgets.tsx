@@ -11,9 +11,9 @@ import type { Column } from "./columns.ts";
 
 const headers = { Accept: "application/json" };
 
-/** Loads the JSON form of an operator page. */
-export function usePageJson<T>(path: string): Query<T> {
-  return useQuery([path], async (signal) => (await request(path, { headers, signal })).json());
+/** Loads the JSON form of an operator page again and again, so that the page notices an outage. */
+export function usePageJson<T>(path: string, refreshMs = 5000): Query<T> {
+  return useQuery([path], async (signal) => (await request(path, { headers, signal })).json(), { refreshMs });
 }
 
 /** Posts a form, and reloads the page's data. If that fails, shows why and returns undefined. */

@@ -12,7 +12,6 @@ import type { VNode } from "preact";
 
 import { linkTo } from "../address/router.ts";
 import { createClient } from "../api/client.ts";
-import { may } from "../api/config.ts";
 import { useQuery } from "../api/use-query.ts";
 import { Row, Rows, Section } from "./section.tsx";
 
@@ -25,7 +24,7 @@ const scrapeClient = createClient<typeof ScrapeService>("hearth.v1.ScrapeService
 
 export function useScrapeTargets(): TargetList {
   const load = (signal: AbortSignal) => scrapeClient("listScrapeTargets", {}, signal);
-  return useQuery(may("read") ? ["scrape targets"] : undefined, load, { refreshMs: REFRESH_MS }).data ?? {};
+  return useQuery(["scrape targets"], load, { refreshMs: REFRESH_MS }).data ?? {};
 }
 
 export function scrapeProblem({ failingCount, problems }: TargetList): string | undefined {

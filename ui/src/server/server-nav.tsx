@@ -1,12 +1,7 @@
 import type { VNode } from "preact";
 
 import { may } from "../api/config.ts";
-import { request } from "../api/http.ts";
 import { OPERATOR_PAGES, type ServedPages } from "../api/served-pages.ts";
-
-export async function fetchServedPages(): Promise<ServedPages> {
-  return (await request("ui/pages")).json();
-}
 
 /** Links to the operator pages that this port serves. */
 export function ServerNav({ hasViews, operatorPaths }: ServedPages): VNode | null {

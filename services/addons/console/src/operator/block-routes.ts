@@ -1,4 +1,4 @@
-/** The operator pages about blocks: `/compaction` and `/corrupt-blocks`. */
+/** The operator pages about blocks, `/compaction` and `/corrupt-blocks`, and the list of their tenants. */
 import { type JsonObject, toJson } from "@bufbuild/protobuf";
 import { createClient, type Transport } from "@connectrpc/connect";
 import { kindOfLevel } from "@hearth/block/block-kind";
@@ -12,6 +12,7 @@ import {
   GetCompactionReportResponseSchema,
   IndexService,
   ReleaseBlocksResponseSchema,
+  TenantService,
 } from "@hearth/proto/hearth/metastore/v1";
 import { needs, type Routes } from "@hearth/server";
 import type { BlockSummary, CorruptBlockReport } from "@hearth/ui";
@@ -42,6 +43,10 @@ export function compactionRoutes(leader: Transport): Routes {
         const ids = report.quarantined.flatMap(({ block }) => block?.block ?? []);
         const { blocks } = await createClient(IndexService, leader).getBlocks({ ids }, CALL_OPTIONS);
         return { ...json, blocks: blocks.map(summarizeBlock) };
+      });
+      scope.get("/ui/tenants", needs("monitor"), async () => {
+        const { tenants } = await createClient(TenantService, leader).getTenants({}, CALL_OPTIONS);
+        return { tenants };
       });
       scope.post("/compaction", needs("operate", describeChange), async (request, reply) => {
         const change = changeOf(formOf(request));

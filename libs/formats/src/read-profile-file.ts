@@ -124,6 +124,7 @@ function parse(
     statement,
     sampleRateHz: parseSampleRate(statement.sampleRate ?? ""),
     checkRate: () => void statedRateHz(statement),
+    isViewed: !upload,
     agentLabels: upload?.agentLabels?.(),
     fillLabelsUpTo,
     keepsSampledWaits,

@@ -85,6 +85,8 @@ export interface ParseOptions {
   readonly sampleRateHz?: number | undefined;
   /** Throws if the sender has stated a rate that is unreadable. Call it before assuming one. */
   readonly checkRate?: (() => void) | undefined;
+  /** Whether the file is only being viewed, so that advice about uploads would not help. */
+  readonly isViewed?: boolean | undefined;
   /** Whether perf stacks keep their offsets (`main+0x30`) and start with the command's name. */
   readonly keepsRawFrames?: boolean | undefined;
   /** Called for each defect that does not prevent reading the rest of the file. */

@@ -112,12 +112,12 @@ export class EventProfiles {
   #clockKind(hasPeriods: boolean): ProfileKind {
     if (hasPeriods) return sampledCpuTime(1);
     if (this.#clockPeriodNanos !== undefined) return sampledCpuTime(this.#clockPeriodNanos);
-    const { sampleRateHz, checkRate, warn, statement } = this.#options;
+    const { sampleRateHz, checkRate, warn, isViewed } = this.#options;
     checkRate?.();
     if (sampleRateHz === 0) return { name: "process_cpu", sampleTypes: [SAMPLE_COUNT] };
     if (sampleRateHz === undefined)
       warn?.(
-        `perf: samples have no period, so ${DEFAULT_RATE_HZ} Hz was assumed; add period to perf script -F${statement?.route === "file" ? "" : ", or state the rate of an upload"}`,
+        `perf: samples have no period, so ${DEFAULT_RATE_HZ} Hz was assumed; add period to perf script -F${isViewed ? "" : ", or state the rate of an upload"}`,
       );
     return sampledCpuTime(Math.floor(1e9 / (sampleRateHz ?? DEFAULT_RATE_HZ)));
   }

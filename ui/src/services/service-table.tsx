@@ -174,10 +174,12 @@ function Row({ overview, row, spanMs }: RowProps & { readonly spanMs: number }):
 function PeriodChange({ overview, row }: RowProps): VNode {
   const { level, previousLevel = 0, periodChange } = row;
   const direction = directionOf(row);
+  // A phone has no room for a long unit, which heads the neighboring column anyway.
+  const format = useIsPhone() ? overview.type.formatShortLevel : overview.type.formatLevel;
   if (level === 0 && !row.typeIds.includes(row.typeId)) return <span class="quiet">stopped</span>;
   if (periodChange === undefined) return <span class="quiet">no earlier data</span>;
   if (direction === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">same</span>;
-  const amount = formatSigned(level - previousLevel, overview.type.formatLevel);
+  const amount = formatSigned(level - previousLevel, format);
   // The "What happened" column already shows a percentage, and a second one would confuse.
   if (row.events.some(({ type }) => type !== "spike"))
     return (

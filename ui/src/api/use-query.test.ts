@@ -25,7 +25,7 @@ it("a repeated query reports a server that hangs, and then its response", async 
   );
   for (const elapsedMs of [5000, 25_000]) {
     clock.mockReturnValue(elapsedMs);
-    (timer.mock.calls[0]![0] as () => void)();
+    timer.mock.calls[0]![0]();
   }
   response.resolve("1 of 1 nodes");
   await responded.promise;

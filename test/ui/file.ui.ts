@@ -65,3 +65,14 @@ nightlyTest("functions of the same short name can be told apart", async (ui) => 
   const names = await page.locator(".function-name bdi").allInnerTexts();
   expect(new Set(names).size).toBe(3);
 });
+
+nightlyTest("a function of a file has lines, for which the server is not asked", async (ui) => {
+  const page = await ui.open("file?list=all");
+  await open(page, "cpu.pprof", realFile("go-cpu-labels.pprof"));
+  const requestCount = requestsOf(page).length;
+  await page.locator(".function-rows button").first().click();
+  await choose(page, "Lines");
+  expect(await page.innerText(".listing")).toMatch(/%\s+\w+\.\w+:\d+/u);
+  const sent = requestsOf(page).slice(requestCount);
+  expect(sent.map((request) => request.url()).filter((url) => !url.includes("/ui/assets/"))).toEqual([]);
+});

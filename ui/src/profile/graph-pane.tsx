@@ -55,7 +55,7 @@ export interface GraphPaneProps {
    * hides them, and scrolls to the first one.
    */
   readonly causes?: readonly string[] | undefined;
-  /** The listing of the selected function's source lines. A profile from a local file has none. */
+  /** The listing of the selected function's source lines. */
   readonly lines?: VNode | undefined;
 }
 
@@ -145,7 +145,7 @@ function FunctionDetails(props: FunctionProps): VNode {
         <b class="cut grow" title={functionName}>
           {parseFunctionName(functionName).short}
         </b>
-        {selection && (
+        {props.lines && (
           <div class="function-tools">
             <div class="seg">
               <ChoiceButtons
@@ -154,9 +154,11 @@ function FunctionDetails(props: FunctionProps): VNode {
                 labels={{ "": "Callers and callees", lines: "Lines" }}
               />
             </div>
-            <MenuButton label="Keep or drop the stacks with this function" hasChevron button="Keep or drop">
-              <StackFilterItems name={functionName} />
-            </MenuButton>
+            {selection && (
+              <MenuButton label="Keep or drop the stacks with this function" hasChevron button="Keep or drop">
+                <StackFilterItems name={functionName} />
+              </MenuButton>
+            )}
           </div>
         )}
       </div>

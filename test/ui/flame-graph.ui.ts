@@ -76,6 +76,24 @@ nightlyTest("a search counts each stack once, and a team can say which code is t
   expect(await colleague.locator(".owners").innerText()).toMatch(/Your code\s+70.0%/u);
 });
 
+browserTest("the graph marks the same frames for a regular expression as for their name", async (ui) => {
+  const server = await ui.startServer();
+  await push(server.url, STACKS);
+  const page = await ui.open("service?service=app", { server });
+  const pictureOf = async (search: string): Promise<string> => {
+    await page.getByLabel("Find a function").fill(search);
+    await settle(page);
+    return await page.locator(".flame canvas").evaluate((canvas: HTMLCanvasElement) => canvas.toDataURL());
+  };
+  const [none, named] = [await pictureOf("nothing"), await pictureOf("os.Read")];
+  expect([named === none, named === (await pictureOf("^OS.r.*d$|nothing"))]).toEqual([false, true]);
+  expect(await page.locator(".tools output").innerText()).toBe("30.0%");
+
+  ui.allowErrors(/400/u);
+  expect((await pictureOf(".{999}".repeat(20))) === none).toBe(true);
+  expect(await page.getByRole("alert").innerText()).toContain("too complex");
+});
+
 browserTest("a truncated graph loads the frames below its focus", async (ui) => {
   const page = await ui.open("service?service=checkout&nodes=12");
   expect(await page.getAttribute(".owners > button", "title")).toContain("Left out");

@@ -18,6 +18,15 @@ describe("top", () => {
     expect(output).not.toContain("(idle)");
   });
 
+  it.each([
+    { search: "LOCK|^json", want: "70.0%" },
+    { search: "(*Mutex).Lock", want: "50.0%" },
+    { search: "(*Mutex).Lock|rea?d$", want: "80.0%" },
+  ])("searches for $search", async ({ search, want }) => {
+    const stacks = ["main;sync.(*Mutex).Lock 50", "main;json.Marshal 20", "main;os.Read 30"];
+    expect(await top(stacks, "--search", search)).toContain(`(${want})`);
+  });
+
   it("ranks libraries", async () => {
     expect(await top(NODE, "--libraries")).toMatch(/LIBRARY\n *40.0%.* db\n$/u);
   });

@@ -105,7 +105,8 @@ export class PatternMachine {
   #first: State | undefined;
   /** A bitmap of the program positions that the latest `#closure` call visited. */
   readonly #visited: Uint32Array;
-  readonly #visitedBytes: Buffer;
+  /** The same memory as character codes, from which the key of a state is made. */
+  readonly #visitedCodes: Uint16Array;
 
   /**
    * Creates a matcher for a pattern that was compiled by RE2JS.
@@ -122,7 +123,7 @@ export class PatternMachine {
     this.#maxStateBytes = maxStateBytes;
     this.#isSearch = isSearch;
     this.#visited = new Uint32Array(Math.ceil(program.inst.length / 32));
-    this.#visitedBytes = Buffer.from(this.#visited.buffer);
+    this.#visitedCodes = new Uint16Array(this.#visited.buffer);
   }
 
   matches(text: string, work: MatchWork): boolean {
@@ -167,11 +168,12 @@ export class PatternMachine {
 
   #stateAt(targets: readonly number[], before: number, work: MatchWork): State {
     const positions = this.#closure(targets, 0, work);
-    const key = `${before} ${this.#visitedBytes.toString("latin1")}`;
+    // Browsers have no `Buffer`, and spreading the codes would be several times slower.
+    const key = `${before} ${Reflect.apply(String.fromCharCode, undefined, this.#visitedCodes) as string}`;
     const known = this.#states.get(key);
     if (known) return known;
     const state: State = { positions, before, next: new Map(), accepts: undefined };
-    this.#reserve(STATE_BYTES + key.length + positions.length * 8);
+    this.#reserve(STATE_BYTES + key.length * 2 + positions.length * 8);
     this.#states.set(key, state);
     return state;
   }

@@ -49,7 +49,7 @@ export async function reportTop(source: Source, options: TopOptions): Promise<Re
     list === "libraries" ? ["library", analysis.libraryCount] : ["function", functionCount];
   if (count === 0)
     throw new NoDataError(
-      `no ${noun} of ${quote(source.name)} contains ${quote(search)}${estimateCaveat(analysis.estimate)}`,
+      `no ${noun} of ${quote(source.name)} matches ${quote(search)}${estimateCaveat(analysis.estimate)}`,
     );
   const blocks: Block[] = [paragraph(source.caption), ...notes];
   if (list === "libraries") {

@@ -5,7 +5,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useMediaQuery, useSize } from "../browser/layout.ts";
 import { useStore } from "../browser/store.ts";
 import { FlameControls, type FrameActions } from "./flame-controls.tsx";
-import { isOther, nameOf, ROOT, searchTest, type FrameTree } from "./frame-tree.ts";
+import { isOther, nameOf, ROOT, type FrameTree } from "./frame-tree.ts";
 import { layOut, widestBar } from "./layout.ts";
 import { usePalette } from "./origin-swatch.tsx";
 import { FONT, paint } from "./paint.ts";
@@ -17,6 +17,7 @@ import {
   visibleScenes,
   type Scene,
 } from "./scene.ts";
+import { useSearchTest } from "./use-search-test.ts";
 
 import "./flame-graph.css";
 
@@ -79,7 +80,7 @@ export function FlameGraph(props: FlameGraphProps): VNode {
     const offsetPx = barTopPx(scene, bar) - scroller.current.scrollTop;
     if (offsetPx < 0 || offsetPx + CONTEXT_ROWS * scene.rowHeightPx > size.height)
       scroller.current.scrollBy({ top: offsetPx - size.height / 2 });
-  }, [tree.names, props.isFolded, props.search, props.causes, focus === ROOT, size.height]);
+  }, [tree.names, props.isFolded, scene.isMatch, props.causes, focus === ROOT, size.height]);
 
   const activate = (bar: number): void => {
     const frame = scene.layout.first[bar]!;
@@ -125,7 +126,7 @@ function useScene(inputs: SceneInputs, widthPx: number, unfolded: ReadonlySet<st
   const rowHeightPx = useMediaQuery("(pointer: coarse)") ? 26 : 20;
   const hoveredName = useStore(hoveredInList);
   const styles = useMemo(() => new FunctionStyles(tree, palette), [tree.names, palette]);
-  const isMatch = useMemo(() => searchTest(tree, search), [tree.names, search]);
+  const isMatch = useSearchTest(tree, search);
   const layout = useMemo(() => {
     const kept = new Set([...unfolded, ...causes]);
     const canFold = (frame: number): boolean =>

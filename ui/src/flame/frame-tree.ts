@@ -77,17 +77,6 @@ export function scaleTree(tree: FrameTree, factor: number): FrameTree {
   return { ...tree, self: tree.self.map(scale), total: tree.total.map(scale) };
 }
 
-/** Returns a test for the name indexes that match a search, or undefined without a search. */
-export function searchTest(
-  { names }: FrameTree,
-  search: string,
-): ((nameIndex: number) => boolean) | undefined {
-  if (search === "") return undefined;
-  const text = search.toLowerCase();
-  const matches = names.map((name, index) => index > OTHER_NAME && name.toLowerCase().includes(text));
-  return (nameIndex) => matches[nameIndex]!;
-}
-
 export function nameOf(tree: FrameTree, frame: number): string {
   return tree.names[tree.name[frame]!]!;
 }

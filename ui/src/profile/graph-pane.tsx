@@ -20,12 +20,12 @@ import {
   nameOf,
   ROOT,
   scaleTree,
-  searchTest,
   truncatedWeight,
   weightOf,
   type FrameTree,
 } from "../flame/frame-tree.ts";
 import { withChains, withoutIdle } from "../flame/simplify-tree.ts";
+import { useSearchTest } from "../flame/use-search-test.ts";
 import { ChoiceButtons, IdleNote, useSearchText, useShowsIdle } from "./list-controls.tsx";
 import { loadFocus } from "./load-focus.ts";
 import type { Graphs } from "./source.ts";
@@ -90,12 +90,11 @@ function WholeGraph(props: GraphPaneProps): VNode {
     }),
   );
   const tree = detail.data?.resultId === resultId ? detail.data.tree : initial;
-  const search = useSearchText();
+  const isMatch = useSearchTest(tree, useSearchText());
   const busy = useMemo(() => {
-    const isMatch = searchTest(tree, search);
     const causes = new Set(props.causes);
     return withoutIdle(tree, (name) => isMatch?.(name) || causes.has(tree.names[name]!));
-  }, [tree, search, props.causes?.join("\n")]);
+  }, [tree, isMatch, props.causes?.join("\n")]);
   // A link can zoom in on an idle frame (one that only waits for work), which we must then show.
   const isFocusIdle = useMemo(() => weightOf(busy.tree, findFocus(tree, id) ?? ROOT) === 0, [busy, id]);
   const visible = useShowsIdle() || isFocusIdle ? tree : busy.tree;

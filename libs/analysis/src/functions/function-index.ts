@@ -1,4 +1,5 @@
 import { heap, type Memory } from "@hearth/columns";
+import { searchNames } from "@hearth/labels/name-search";
 import { PairInterner } from "@hearth/symbols";
 
 import { parseFunctionName } from "../names/function-name.ts";
@@ -19,7 +20,7 @@ export interface AnalysisOptions extends OwnCodeHints {
   readonly maxNodes?: number | undefined;
   /** The row limit of each list. By default, or with 0, all rows are kept. */
   readonly maxRows?: number | undefined;
-  /** Restricts the lists to function names that contain this text, ignoring case. */
+  /** Restricts the lists to the function names that match. See {@link searchNames}. */
   readonly search?: string | undefined;
   /** Restricts the graph to the stacks that start with these names. */
   readonly focus?: readonly string[] | undefined;
@@ -105,7 +106,6 @@ export function indexFunctions(
 /** Like {@link indexFunctions}, if the origins are known. */
 export function indexNodes(tree: WeightedCallTree, known: KnownOrigins, search = ""): NodeIndex {
   const links = childLinks(tree.parent);
-  const matches = searchIn(tree.names, search);
   return {
     ...callPairs(tree, known),
     origins: known.origins,
@@ -113,7 +113,7 @@ export function indexNodes(tree: WeightedCallTree, known: KnownOrigins, search =
     tree,
     links,
     isOutermost: outermostCalls(tree, links),
-    isMatched: search === "" ? new Uint8Array(0) : atOrBelow(tree, tree.names.map(matches)),
+    isMatched: search === "" ? new Uint8Array(0) : atOrBelow(tree, searchNames(tree.names, search)),
   };
 }
 
@@ -123,8 +123,8 @@ export function indexNodes(tree: WeightedCallTree, known: KnownOrigins, search =
  */
 export function searchIn(names: readonly string[], search = ""): (name: string) => boolean {
   if (search === "") return () => true;
-  const text = search.toLowerCase();
-  const found = new Set(names.filter((name) => name.toLowerCase().includes(text)));
+  const isMatch = searchNames(names, search);
+  const found = new Set(names.filter((_, index) => isMatch[index]));
   return (name) => found.has(name);
 }
 

@@ -79,7 +79,8 @@ export type AnalysisOptions = Message<"hearth.v1.AnalysisOptions"> & {
   maxRows: number;
 
   /**
-   * Restricts the lists to function names that contain this text, ignoring case.
+   * Restricts the lists to the function names that match, ignoring case. `|` separates terms. Each
+   * matches as text and, if it has other operators than dots, also as a regular expression (RE2).
    *
    * @generated from field: string search = 3;
    */

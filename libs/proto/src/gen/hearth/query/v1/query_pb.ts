@@ -997,7 +997,7 @@ export type TotalsQuery = Message<"hearth.query.v1.TotalsQuery"> & {
   applications: string;
 
   /**
-   * The stacks with a function whose name contains this text are summed too.
+   * The stacks with a function whose name matches this search are summed too.
    *
    * @generated from field: string search = 3;
    */

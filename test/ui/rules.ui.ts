@@ -6,6 +6,7 @@ import {
   eventually,
   NOW_UNIX_MS,
   saveScreenshot,
+  settle,
 } from "./harness/index.ts";
 import { choose } from "./page-actions.ts";
 
@@ -29,6 +30,12 @@ browserTest("a function becomes a recording rule, which is listed with its error
   await saveScreenshot(page, "rule-dialog");
   await choose(page, "Create the rule");
   await dialog.waitFor({ state: "detached" });
+  await page.locator(".function-rows").getByText("Parse").first().click({ button: "right" });
+  await choose(page, "Record as a metric");
+  await choose(page, "Create the rule");
+  expect(await page.getByRole("alert").allInnerTexts()).toEqual([expect.stringContaining("already records")]);
+  await saveScreenshot(page, "rule-duplicate");
+  await choose(page, "Close");
 
   await eventually(async () => {
     await push("");
@@ -41,7 +48,14 @@ browserTest("a function becomes a recording rule, which is listed with its error
   await section.getByText("cannot reach the receiver").waitFor();
   expect(await section.innerText()).toContain("profiles_recorded_cpu_shop_parse_nanoseconds");
   await saveScreenshot(page, "rule-list");
-  await choose(page, /^Delete profiles_recorded/u);
+  const button = section.getByRole("button", { name: /^Delete/u });
+  await button.focus();
+  for (let repeat = 0; repeat < 2; repeat++) await page.keyboard.down("Enter");
+  await page.keyboard.up("Enter");
+  await button.blur();
+  await button.dblclick();
+  await settle(page);
+  expect(await section.innerText()).toContain("Delete for everyone?");
   await choose(page, /^Delete for everyone/u);
   await section.getByText("There are no rules.").waitFor();
 });

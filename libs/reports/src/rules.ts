@@ -15,6 +15,7 @@ import {
   describeRule,
   lastSuccessOf,
   METRIC_PREFIX,
+  overlappingRule,
   ruleMatchers,
   ruleProblem,
   rulesProblem,
@@ -77,7 +78,7 @@ export async function reportRules(
  * Stores a new recording rule.
  *
  * @throws {NoDataError} with the nearest names, if no profile has the type or the function.
- * @throws {AlreadyExistsError} if a rule has the same ID.
+ * @throws {AlreadyExistsError} if a rule has the same ID, or records the same metric from these profiles.
  */
 export async function createRule(server: Server, wanted: NewRule): Promise<Report> {
   const { typeId, functionName } = await resolveNames(server, wanted);
@@ -94,6 +95,11 @@ export async function createRule(server: Server, wanted: NewRule): Promise<Repor
   if (statuses.rules?.some(({ rule }) => rule?.id === wanted.id))
     throw new AlreadyExistsError(
       `the rule ${quote(wanted.id)} already exists; delete it, or choose another ID`,
+    );
+  const other = overlappingRule(request, statuses);
+  if (other)
+    throw new AlreadyExistsError(
+      `the rule ${quote(other.id ?? "")} already records ${request.metricName}, and sums would count both; delete it, or choose another name with --metric`,
     );
   const response = await server.api.call(
     RecordingRulesService.method.upsertRecordingRule,

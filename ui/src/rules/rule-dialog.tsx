@@ -3,6 +3,7 @@ import { CPU_TYPE_ID } from "@hearth/reports/text/profile-types";
 import {
   describeDelivery,
   describeRule,
+  overlappingRule,
   ruleMatchers,
   RULER_IS_OFF,
   suggestMetricName,
@@ -59,9 +60,18 @@ function RuleForm({ functionName, onClose, statuses }: RuleDialogProps & { statu
     onClose();
     showToast("The rule was created. The Server view shows its results.");
   });
+  const create = async (): Promise<void> => {
+    // `statuses` may come from the cache, and lack a rule that was created a moment ago.
+    const other = overlappingRule(rule, await ruler("listRuleStatuses", {}));
+    if (other)
+      throw new Error(
+        `A rule already records this metric: ${describeRule(other)}. Sums would count both, so choose another name.`,
+      );
+    await ruleStore("upsertRecordingRule", rule);
+  };
   const onSubmit = (event: Event): void => {
     event.preventDefault();
-    if (!status.isSaving) status.track(ruleStore("upsertRecordingRule", rule));
+    if (!status.isSaving) status.track(create());
   };
   return (
     <form aria-busy={status.isSaving} onSubmit={onSubmit}>

@@ -186,7 +186,9 @@ function DeleteButton({ id, name, onDeleted }: { id: string; name: string; onDel
     <button
       class="link"
       aria-label={`${label} ${name}`}
-      onClick={isAsking ? remove : () => setIsAsking(true)}
+      // Neither a double click nor a key that is held down may answer the question that it raised.
+      onClick={({ detail }) => (isAsking && detail < 2 ? remove() : setIsAsking(true))}
+      onKeyDown={(event) => event.repeat && event.key === "Enter" && event.preventDefault()}
       onBlur={() => setIsAsking(false)}
     >
       {label}

@@ -4,7 +4,7 @@ import type { ListRuleStatusesResponse, RuleStatus } from "@hearth/proto/hearth/
 import type { RecordingRule } from "@hearth/proto/settings/v1";
 
 import type { Json } from "./api.ts";
-import { equals, formatFilters, parseFilters, withoutBraces } from "./filters.ts";
+import { equals, formatFilters, parseFilters, withoutBraces, type Filter } from "./filters.ts";
 import { plural } from "./numbers.ts";
 import { profileType } from "./profile-types.ts";
 import { formatAgo, formatDuration } from "./times.ts";
@@ -55,6 +55,33 @@ export function describeRule(rule: Json<RecordingRule> = {}): string {
     (selectors.length > 0 ? ` in {${selectors.join(",")}}` : " in all services") +
     (groupBy.length > 0 ? `, by ${groupBy.join(", ")}` : "")
   );
+}
+
+/**
+ * Returns a rule that records the same metric and may count the same profiles. The series of the two
+ * would differ only in their rule ID, so a sum over the metric would add them up. Rules may share a
+ * metric if a label, such as the service, tells them apart.
+ */
+export function overlappingRule(
+  wanted: Json<RecordingRule>,
+  { rules = [] }: RuleStatuses,
+): Json<RecordingRule> | undefined {
+  const own = labelsOf(wanted);
+  return rules
+    .flatMap(({ rule }) => rule ?? [])
+    .filter(({ metricName }) => metricName === wanted.metricName?.trim())
+    .find((rule) => !labelsOf(rule).some((a) => own.some((b) => excludes(a, b) || excludes(b, a))));
+}
+
+function labelsOf({ matchers = [], externalLabels = [] }: Json<RecordingRule>): Filter[] {
+  return [
+    ...matchers.flatMap((selector) => parseFilters(withoutBraces(selector)).filters),
+    ...externalLabels.map(({ name = "", value = "" }) => equals(name, value)),
+  ];
+}
+
+function excludes(a: Filter, b: Filter): boolean {
+  return a.name === b.name && a.operator === "=" && b.operator === (a.value === b.value ? "!=" : "=");
 }
 
 /** Describes a rule's last success, as in `3 series, 2 min ago`. */

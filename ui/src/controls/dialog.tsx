@@ -22,7 +22,14 @@ export function Dialog({ title, onClose, children }: DialogProps): VNode {
     if (target === ref.current) onClose();
   };
   return (
-    <dialog ref={ref} class="dialog" aria-label={title} onClose={onClose} onPointerDown={closeOnBackdrop}>
+    <dialog
+      ref={ref}
+      class="dialog"
+      aria-label={title}
+      onClose={onClose}
+      onPointerDown={closeOnBackdrop}
+      onClickCapture={ignoreDoubleClick}
+    >
       <div>
         <h2>{title}</h2>
         {children}
@@ -30,4 +37,11 @@ export function Dialog({ title, onClose, children }: DialogProps): VNode {
       <IconButton icon="close" label="Close" onClick={onClose} />
     </dialog>
   );
+}
+
+/** A dialog can open under the pointer, where the second half of a double click would confirm it. */
+function ignoreDoubleClick(event: MouseEvent): void {
+  if (event.detail < 2 || !(event.target as Element).closest("button")) return;
+  event.preventDefault();
+  event.stopPropagation();
 }

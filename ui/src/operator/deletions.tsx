@@ -127,6 +127,7 @@ async function previewOf(form: FormData): Promise<Preview> {
     requestedBy: text("requestedBy"),
   };
   const { reach = {} } = await client("deleteProfiles", { ...request, dryRun: true });
+  if (!reach.profiles) throw new Error("No profiles match this selector in this period.");
   return { request, reach };
 }
 

@@ -5015,7 +5015,9 @@ components:
           description: The row limit of each list. 0 selects 2,000, and -1 returns all rows.
         search:
           type: string
-          description: Restricts the lists to function names that contain this text, ignoring case.
+          description: Restricts the lists to the function names that match, ignoring case. `|` separates
+            terms. Each matches as text and, if it has other operators than dots, also as a regular
+            expression (RE2).
         focus:
           type: array
           items:
@@ -6712,7 +6714,15 @@ components:
           description: At most 10,000. 0 selects 100.
         search:
           type: string
-          description: Restricts the list to function names that contain this text, ignoring case.
+          description: Restricts the list to the function names that match. See `AnalysisOptions.search`.
+        functionNames:
+          type: array
+          items:
+            type: string
+          description: If there are any, restricts the list to these complete names.
+        includeIdle:
+          type: boolean
+          description: Keeps the idle threads of a type that measures waiting.
     hearth.v1.ListTopFunctionsResponse:
       type: object
       properties:
@@ -6746,6 +6756,16 @@ components:
         estimate:
           $ref: "#/components/schemas/hearth.v1.Estimate"
           description: Absent if the result is exact.
+        samplingAmount:
+          type: number
+          format: double
+          description: The estimate's `sampling_interval` in the unit of the amounts, or 0 if the result is
+            exact.
+        coveredMs:
+          type: number
+          format: double
+          description: "The time that amounts are averaged over: the part of the range between the tenant's
+            first profile and now."
     hearth.v1.ListUnsymbolizedBinariesRequest:
       type: object
       properties:

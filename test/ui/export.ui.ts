@@ -171,7 +171,9 @@ nightlyTest("the menu offers only what the page shows", async (ui) => {
 
   const page = await ui.open(`functions?list=self&${rangeOf(0, 60)}`, { server });
   await saveScreenshot(page, "functions-export");
-  expect(String(await exported(page, "CSV"))).toMatch(/^function,owner,self,unit.*\r\nwork,\w+,1,cores,/u);
+  expect(String(await exported(page, "CSV"))).toMatch(
+    /^function,owner,self,unit.*,previous_self,change\r\nwork,\w+,1,cores,/u,
+  );
 });
 
 nightlyTest("the other views export their tables and profiles", async (ui) => {

@@ -142,13 +142,28 @@ for (const size of ["wide", "medium", "phone"] as const)
     expect(paramOf(page, "service")).toBe("checkout");
   });
 
+nightlyTest("the functions of all services appear before their changes", async (ui) => {
+  const page = await ui.open("functions", { willRoute: true });
+  const release = Promise.withResolvers<void>();
+  await page.route(/ListTopFunctions$/u, async (route, request) => {
+    if (request.postDataJSON().functionNames) await release.promise;
+    await route.fallback();
+  });
+  await page.getByRole("textbox").fill("(*rule).matches|^nothing$");
+  await page.waitForFunction(() => document.querySelectorAll("tbody tr").length === 1);
+  expect(await page.innerText("tbody")).toMatch(/Matches.*cores\s+[\d.]+%\s+checkout/su);
+  release.resolve();
+  await settle(page);
+  expect(await page.innerText("tbody .more")).toMatch(/^\+[\d.]+ cores \+\d+%$/u);
+});
+
 nightlyTest("with a price, functions show what they cost", async (ui) => {
   const server = await ui.startServer(["-query-frontend.price-per-core-hour=0.05"]);
   await pushOneCore(server.url, "a");
   await pushOneCore(server.url, "b");
   const page = await ui.open("functions?from=now-10s&list=self", { server });
   expect((await page.innerText("tbody tr")).replaceAll(/\s+/gu, " ")).toBe(
-    "work 2.00 cores 100% 73.00 USD a, b",
+    "work 2.00 cores 100% no earlier data 73.00 USD a, b",
   );
 });
 

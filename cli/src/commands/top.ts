@@ -1,4 +1,4 @@
-import { FileSource, reportFunction, reportTop } from "@hearth/reports";
+import { FileSource, isAllServices, reportAllServices, reportFunction, reportTop } from "@hearth/reports";
 import { Option } from "commander";
 import { defineCommand, limitOption } from "../define-command.ts";
 import { printSource } from "../sources/checkout.ts";
@@ -34,7 +34,7 @@ export const run = defineCommand<Flags>({
     new Option("--total", "rank all functions including their callees"),
     new Option("--libraries", "rank libraries instead of functions").conflicts(["functions", "total"]),
     new Option("--idle", "also list the frames in which threads wait for work"),
-    new Option("--search <text>", "list only names that contain this text"),
+    new Option("--search <text>", "list only names that match a text or a regular expression, such as 'a|b'"),
     new Option("--callers <function>", "list a function's callers and callees").conflicts(LIST_FLAGS),
     new Option("--lines <function>", "list a function's source lines").conflicts([...LIST_FLAGS, "callers"]),
     limitOption(20),
@@ -44,18 +44,29 @@ export const run = defineCommand<Flags>({
     "top checkout",
     "top 'checkout{region=\"eu\"}' --type alloc --from 30m",
     "top checkout --lines Matches",
+    "top '{}' --search 'json|regexp'",
     "top cpu.pprof --functions",
   ],
   notes: [
     SOURCE_NOTE,
+    "'{}' ranks the functions of all services, with their change against the previous period.",
     "A function may be given by any part of its name that only it has.",
     "In a Git checkout, --lines also prints the source, if Git tracks the file.",
   ],
   async run([name = ""], flags, context) {
     const { callers, lines, search, limit, idle } = flags;
     const sources = new Sources(flags, context);
-    const source = await sources.open(name, { includeIdle: idle, addsEquivalentTypes: true });
     const functionName = callers ?? lines;
+    const list = flags.libraries ? "libraries" : flags.total ? "total" : flags.functions ? "self" : "calls";
+    const options = { list, search, limit, idle } as const;
+    if (isAllServices(name) && functionName === undefined) {
+      const scope = { type: flags.type, range: sources.range() };
+      const ranking = await reportAllServices(sources.server, { ...options, ...scope });
+      await context.terminal.show(ranking);
+      if (ranking.suggestedFunction) sources.suggestLines("{}", ranking.suggestedFunction);
+      return;
+    }
+    const source = await sources.open(name, { includeIdle: idle, addsEquivalentTypes: true });
     if (functionName !== undefined) {
       const sections = [callers === undefined ? "lines" : "callers"] as const;
       const detail = await reportFunction(source, { functionName, sections, limit }).catch(rethrowAsUsage);
@@ -65,14 +76,7 @@ export const run = defineCommand<Flags>({
         await printSource(newest, { functionName: detail.data.function.name, limit }, context);
       return;
     }
-    const list = flags.libraries ? "libraries" : flags.total ? "total" : flags.functions ? "self" : "calls";
-    const report = await reportTop(source, {
-      list,
-      search,
-      limit,
-      idle,
-      showsLines: source instanceof FileSource,
-    });
+    const report = await reportTop(source, { ...options, showsLines: source instanceof FileSource });
     await context.terminal.show(report);
     const word = source instanceof FileSource ? pathWord(name) : sources.serviceWord(name);
     if (report.suggestedFunction && name !== "-") sources.suggestLines(word, report.suggestedFunction);

@@ -67,7 +67,11 @@ export {
 export { OwnFunctionMatcher } from "./functions/own-function-matcher.ts";
 export { decodeTotals, encodeTotals, ServiceSums, type ServiceTotals } from "./functions/service-sums.ts";
 export { indexServices } from "./functions/split-tree.ts";
-export { reportTopFunctions, type TopFunctionsOptions } from "./functions/top-functions.ts";
+export {
+  reportTopFunctions,
+  type TopFunctions,
+  type TopFunctionsOptions,
+} from "./functions/top-functions.ts";
 export type { Application, Applications } from "./names/application.ts";
 export { codePrefixesOf } from "./names/code-prefixes.ts";
 export { functionIdentity, isUnnamed, sourceFileOf } from "./names/function-identity.ts";

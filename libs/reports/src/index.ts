@@ -1,4 +1,5 @@
 export { acceptRelease, undoAcceptance } from "./acceptances.ts";
+export { isAllServices, reportAllServices } from "./all-services.ts";
 export { describeArrival, fetchArrivals, reportArrivals } from "./arrivals.ts";
 export { explainService, reportChanges } from "./changes.ts";
 export { inconclusive, reportGate, TIME_NOISE, type GateReport } from "./gate.ts";

@@ -187,6 +187,20 @@ describe("ListTopFunctions", () => {
     expect([response.totalMonthlyCost, response.functions[0]?.monthlyCost]).toEqual([undefined, undefined]);
   });
 
+  it.each([
+    { request: { search: "^main.(RUN|walk)$" }, want: ["main.run"] },
+    { request: { search: "run|price" }, want: ["main.run", "main.price"] },
+    { request: { functionNames: ["main.price", "main.r"], maxFunctions: 1 }, want: ["main.price"] },
+  ])("lists $want for $request", async ({ request, want }) => {
+    const response = await (await fleetClient()).listTopFunctions({ ...RANGE, ...request });
+    expect(response).toMatchObject({
+      functions: want.map((name) => ({ name })),
+      totalAmount: expect.closeTo(78),
+      coveredMs: RANGE_MS,
+      samplingAmount: 0,
+    });
+  });
+
   it("does not average over the future", async () => {
     const end = BigInt(START_MS + 600 * MINUTE_MS);
     // The test's clock stands an hour after the start.
@@ -197,6 +211,7 @@ describe("ListTopFunctions", () => {
     { request: { measure: "mean" }, error: 'measure must be "own", "self", "total" or "library"' },
     { request: { maxFunctions: 10_001 }, error: "max_functions must be at most 10000" },
     { request: { search: "x".repeat(1025) }, error: "search is too long" },
+    { request: { search: ".{999}".repeat(20) }, error: "the search is too complex" },
   ])("says that $error", async ({ request, error }) => {
     await expect((await fleetClient()).listTopFunctions({ ...RANGE, ...request })).rejects.toThrow(error);
   });

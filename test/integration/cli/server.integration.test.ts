@@ -146,6 +146,13 @@ describe("the MCP tools", () => {
       { service: "checkout", search: "regexp", list: "total", limit: 1 },
       /\(\d+ more functions\)/u,
     ],
+    [
+      "top_functions",
+      { search: "(*Rule).Matches|^nothing$" },
+      /vs\. previous 3 h.*\n.* \| \+[\d.]+ cores \+\d+% \| `.*Matches` \| "checkout"\n/u,
+    ],
+    ["top_functions", { list: "libraries", from: "2026-03-10T10:00Z" }, /CPU of all services.*no earlier data/su],
+    ["top_functions", { type: "inuse" }, /Live heap of all services: [\d.]+ MB.*Remember/su],
     ["ingest_status", { service: "cart" }, /"cart" \| .* ago \| accepted/u],
   ])("responds to %s for %j, with its time range and a link", async (name, input, want) => {
     const { text } = await assistant.call(name, name === "ingest_status" ? input : { ...RANGE, ...input });
@@ -165,6 +172,11 @@ describe("the MCP tools", () => {
       isError: true,
       text: expect.stringContaining(want),
     });
+  });
+
+  it("ranks the calls of a selector without a service", async () => {
+    const { text } = await assistant.call("top_functions", { ...RANGE, selector: '{version="2.14.0"}' });
+    expect(text).toContain("Matches` → `regexp");
   });
 
   it("quotes the note of an accepted finding", async () => {

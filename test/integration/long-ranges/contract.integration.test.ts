@@ -149,6 +149,8 @@ describe("an estimate", () => {
       samplingInterval: one.estimate!.samplingInterval,
       total: one.estimate!.total + 4000,
     });
+    const { samplingInterval, total } = one.estimate!;
+    expect(one.samplingAmount / one.totalAmount / (samplingInterval / total)).toBeCloseTo(1);
   });
 
   it("sends the backends the same queries for every order of a list, so that they can cache", async () => {

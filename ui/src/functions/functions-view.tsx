@@ -2,9 +2,8 @@ import { parseFunctionName, type Origin } from "@hearth/analysis";
 import type { ServiceAmount } from "@hearth/proto/hearth/v1";
 import type { Json } from "@hearth/reports/text/api";
 import { OMITTED_EBPF } from "@hearth/reports/text/ebpf";
-import { hideIdleRows } from "@hearth/reports/text/idle";
-import { LIBRARIES_EXPLANATION, shortServiceName } from "@hearth/reports/text/names";
-import { formatShare } from "@hearth/reports/text/numbers";
+import { shortServiceName } from "@hearth/reports/text/names";
+import { formatShare, type Format } from "@hearth/reports/text/numbers";
 import {
   CPU_TYPE_ID,
   isEquivalentType,
@@ -14,11 +13,29 @@ import {
   typeParam,
   type ProfileType,
 } from "@hearth/reports/text/profile-types";
+import {
+  changeTitle,
+  describeChange,
+  fetchChanges,
+  NO_EARLIER_DATA,
+  type FunctionChange,
+} from "@hearth/reports/text/ranking-changes";
+import {
+  amountFormat,
+  busyFunctions,
+  combineRankings,
+  formatMoney,
+  listedFunctions,
+  MEASURE_EXPLANATIONS,
+  rankedTypeIds,
+  type Ranking,
+} from "@hearth/reports/text/rankings";
+import type { TimeRange } from "@hearth/reports/text/time-range";
 import type { VNode } from "preact";
 
 import { linkTo, setParams, useAddress } from "../address/router.ts";
 import { analysisService, fetchLabelSets } from "../api/client.ts";
-import { useQuery } from "../api/use-query.ts";
+import { useQuery, type Query } from "../api/use-query.ts";
 import { onDemand } from "../controls/on-demand.tsx";
 import { EmptyState, EstimateCaveat, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
@@ -28,7 +45,6 @@ import { ExportMenu } from "../export/export-menu.tsx";
 import { OriginSwatch } from "../flame/origin-swatch.tsx";
 import { ChoiceButtons, IdleNote, useDebouncedSearch, useShowsIdle } from "../profile/list-controls.tsx";
 import { useTimeRange } from "../time/use-time-range.ts";
-import { amountFormat, combineRankings, formatMoney, listedFunctions, type Ranking } from "./rankings.ts";
 
 import "./functions.css";
 
@@ -36,17 +52,24 @@ const RankingExport = onDemand(async () => (await import("./ranking-export.tsx")
 
 const MEASURES = { own: "Your code", library: "Libraries", self: "Self", total: "Total" };
 const EXPLANATIONS = {
-  own: "Each function includes the libraries that it calls, but not your other functions. What runs outside your code, such as garbage collection, is listed under Self and Total.",
-  library: LIBRARIES_EXPLANATION,
-  self: "Each function counts alone, without the functions that it calls.",
-  total: "Each function includes everything that it calls, so the rows overlap.",
+  ...MEASURE_EXPLANATIONS,
+  own: `${MEASURE_EXPLANATIONS.own} What runs outside your code, such as garbage collection, is listed under Self and Total.`,
 };
 
+type Changes = ReadonlyMap<string, FunctionChange>;
+
 interface Loaded extends TopFunctions {
+  /** Distinguishes this result from all others, so that no row gets the change of another one. */
+  readonly resultId: number;
   readonly search: string;
+  readonly range: TimeRange;
+  readonly loadChanges: (signal: AbortSignal) => Promise<Changes>;
 }
 
 const MAX_SERVICES = 3;
+const OTHER_LISTS = "Libraries and the runtime are listed under Self and Total.";
+
+let resultCount = 0;
 
 interface TopFunctions extends Ranking {
   readonly type: ProfileType;
@@ -66,19 +89,34 @@ export function FunctionsView(): VNode {
     return sets.flatMap((set) => set["__profile_type__"] ?? []);
   });
   const ids = [...new Set([typeId, CPU_TYPE_ID, ...disjointTypeIds(types.data ?? [])])];
-  // Without a type, the server itself combines all types of CPU time.
-  const isCpu = isEquivalentType(typeId, CPU_TYPE_ID);
-  const wantedIds = isCpu ? [""] : disjointTypeIds(ids.filter((id) => isEquivalentType(id, typeId)));
-  const request = { start: range.fromMs, end: range.toMs, measure, search };
-  const isReady = isCpu || types.data !== undefined || !types.isLoading;
-  const load = async (maxFunctions: number, signal: AbortSignal): Promise<Ranking> => {
+  const wantedIds = rankedTypeIds(typeId, ids);
+  const isReady = isEquivalentType(typeId, CPU_TYPE_ID) || types.data !== undefined || !types.isLoading;
+  const fetchRanking = async (period: TimeRange, fields: object, signal: AbortSignal): Promise<Ranking> => {
+    const request = { start: period.fromMs, end: period.toMs, measure, ...fields };
     const rankings = wantedIds.map((profileTypeId) =>
-      analysisService("listTopFunctions", { ...request, profileTypeId, maxFunctions }, signal),
+      analysisService("listTopFunctions", { ...request, profileTypeId }, signal),
     );
     return combineRankings(await Promise.all(rankings));
   };
-  const query = useQuery(isReady ? ["top functions", request, wantedIds] : undefined, async (signal) => {
-    return { ...(await load(0, signal)), type: profileType(typeId), search, measure };
+  const load = (maxFunctions: number, signal: AbortSignal): Promise<Ranking> =>
+    fetchRanking(range, { search, maxFunctions }, signal);
+  const changesOf = (ranking: Ranking, signal: AbortSignal): Promise<Changes> =>
+    fetchChanges(ranking, range, (period, functionNames) =>
+      fetchRanking(period, { functionNames, maxFunctions: functionNames.length }, signal),
+    );
+  const key = ["top functions", range.fromMs, range.toMs, measure, search, wantedIds] as const;
+  const query = useQuery(isReady ? key : undefined, async (signal): Promise<Loaded> => {
+    const ranking = await load(0, signal);
+    const loadChanges: Loaded["loadChanges"] = (later) => changesOf(ranking, later);
+    return {
+      ...ranking,
+      type: profileType(typeId),
+      search,
+      measure,
+      range,
+      resultId: resultCount++,
+      loadChanges,
+    };
   });
   return (
     <div class="page">
@@ -96,31 +134,32 @@ export function FunctionsView(): VNode {
           onChange={(id) => setParams({ type: typeParam(id) })}
         />
         <ExportMenu>
-          <RankingExport scope={{ typeId, selector: "{}", ...range }} measure={measure} load={load} />
+          <RankingExport
+            scope={{ typeId, selector: "{}", ...range }}
+            measure={measure}
+            load={load}
+            changesOf={changesOf}
+          />
         </ExportMenu>
       </div>
       <Pane class="fill" query={{ ...query, isLoading: query.isLoading || isTyping || !isReady }}>
-        {(top) => <Functions top={top} />}
+        {(top) => <Functions key={top.resultId} top={top} isStale={query.isLoading} />}
       </Pane>
     </div>
   );
 }
 
-function Functions({ top }: { readonly top: Loaded }): VNode {
+function Functions({ top, isStale }: { readonly top: Loaded; readonly isStale: boolean }): VNode {
+  // The previous period is read only now, so that it does not compete with the rows.
+  const changes = useQuery(isStale ? undefined : ["function changes", top.resultId], top.loadChanges);
   const { functions: all = [], functionCount = 0, search, measure } = top;
   const functions = listedFunctions(top, measure);
-  const busy = hideIdleRows(functions, top.totalAmount ?? 0, ({ name = "", amount = 0 }) => ({
-    name,
-    value: amount,
-  }));
-  const visible = useShowsIdle() || search ? functions : [...busy.rows];
-  // With the measure `total`, rows overlap, and an idle worker loop's total includes the work that
-  // it runs. The hidden rows then don't add up to the idle time, so the note gives no number.
-  const note = measure === "total" ? "Idle frames are set aside, but included in totals." : busy.note;
+  const busy = busyFunctions(top, measure);
+  const visible = useShowsIdle() || search ? functions : busy.rows;
   if (functions.length === 0)
     return top.totalAmount && search ? (
       <EmptyState title={`No function in this list matches “${search}”`}>
-        {measure === "own" && <p>Libraries and the runtime are listed under Self and Total.</p>}
+        {measure === "own" && <p>{OTHER_LISTS}</p>}
         <EstimateCaveat estimate={top.estimate} />
       </EmptyState>
     ) : (
@@ -130,9 +169,11 @@ function Functions({ top }: { readonly top: Loaded }): VNode {
     );
   return (
     <>
-      {busy.note && !search && <IdleNote note={note} />}
-      <FunctionTable top={{ ...top, functions: visible }} />
-      <p class="services-note">
+      {busy.note && !search && <IdleNote note={busy.note} />}
+      <FunctionTable top={{ ...top, functions: visible }} changes={changes} />
+      <p class="services-note" aria-busy={changes.isLoading}>
+        {changes.error && `The previous period could not be loaded: ${changes.error.message} `}
+        {search && measure === "own" && `${OTHER_LISTS} `}
         {top.omitsEbpf && `${OMITTED_EBPF} `}
         {functionCount > all.length && "Search to see smaller functions. "}
       </p>
@@ -153,7 +194,7 @@ function headlineOf({
   return `All services: ${amount}${unit === "cores" ? "" : ` of ${typeNoun(type)}`} on average over the whole range${cost}`;
 }
 
-function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
+function FunctionTable({ top, changes }: { readonly top: Loaded; readonly changes: Query<Changes> }): VNode {
   const { functions = [], totalAmount = 0, unit = "", currency = "", type } = top;
   const format = amountFormat(unit, type);
   const hasCosts = top.totalMonthlyCost !== undefined;
@@ -172,6 +213,10 @@ function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
           <th>{isLibrary ? "Library" : "Function"}</th>
           <th class="num column-amount">{type.name}</th>
           <th class="num hide-phone">Share</th>
+          <th class="num column-change">
+            <span class="hide-phone">{changeTitle(top.range)}</span>
+            <span class="only-phone">Change</span>
+          </th>
           {hasCosts && <th class="num column-cost">Per month</th>}
           <th class="column-services hide-phone">Services</th>
         </tr>
@@ -207,6 +252,9 @@ function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
                   </span>
                 </td>
                 <td class="num hide-phone">{formatShare(amount / totalAmount)}</td>
+                <td class="num">
+                  {changes.data && <Change change={changes.data.get(name)} format={format} />}
+                </td>
                 {hasCosts && <td class="num">{formatMoney(monthlyCost, currency)}</td>}
                 <td class="column-services hide-phone">
                   {services.slice(0, MAX_SERVICES).map((service, index) => (
@@ -225,5 +273,16 @@ function FunctionTable({ top }: { readonly top: TopFunctions }): VNode {
         )}
       </tbody>
     </table>
+  );
+}
+
+function Change(props: { readonly change: FunctionChange | undefined; readonly format: Format }): VNode {
+  const { change, format } = props;
+  if (!change) return <span class="quiet">{NO_EARLIER_DATA}</span>;
+  const { amount, words, tone } = describeChange(change, format);
+  return (
+    <span class={tone} title={`Before: ${format(change.previousAmount)}`}>
+      <span class="hide-phone">{amount}</span> <span class="period-change">{words}</span>
+    </span>
   );
 }

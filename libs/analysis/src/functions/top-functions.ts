@@ -3,6 +3,7 @@ import { isGauge } from "@hearth/labels/known-types";
 import { compareText } from "../compare-text.ts";
 import type { Origin } from "../names/known-code.ts";
 import { GAUGE_UNIT_MS } from "../usage/range-level.ts";
+import { searchIn } from "./function-index.ts";
 import { type FunctionTotals, ownValues } from "./function-totals.ts";
 import type { ServiceTotals } from "./service-sums.ts";
 
@@ -14,6 +15,8 @@ export interface TopFunctions {
   readonly totalAmount: number;
   readonly totalMonthlyCost?: number;
   readonly currency: string;
+  readonly samplingAmount: number;
+  readonly coveredMs: number;
 }
 
 export interface TopFunction {
@@ -47,6 +50,8 @@ export interface TopFunctionsOptions {
   readonly measure: "own" | "self" | "total" | "library";
   readonly maxFunctions: number;
   readonly search: string;
+  /** If there are any, only these functions are listed. */
+  readonly functionNames?: readonly string[];
   readonly prices: Prices;
 }
 
@@ -75,22 +80,26 @@ const GB = 2 ** 30;
  * Ranks the functions of many services.
  *
  * @param byType - the totals of each service, for each profile type.
+ * @param samplingInterval - see `Estimate`. It is 0 if the totals are exact.
  */
 export function reportTopFunctions(
   byType: readonly TypeTotals[],
   options: TopFunctionsOptions,
+  samplingInterval = 0,
 ): TopFunctions {
   const { unit, scale } = amountsOf(options);
   const rows = new Map<string, Row>();
+  const wanted = new Set(options.functionNames);
   let totalAmount = 0;
   for (const { serviceName, profileTypeId, totals } of largestTypes(byType)) {
     totalAmount += totals.total * scale;
     for (const { name, owner, value } of measured(totals, options.measure))
-      if (value) addService(rows, name, owner, { serviceName, profileTypeId, amount: value * scale });
+      if (value && (wanted.size === 0 || wanted.has(name)))
+        addService(rows, name, owner, { serviceName, profileTypeId, amount: value * scale });
   }
-  const search = options.search.toLowerCase();
+  const matches = searchIn([...rows.keys()], options.search);
   const found = [...rows.values()]
-    .filter(({ name }) => name.toLowerCase().includes(search))
+    .filter(({ name }) => matches(name))
     .sort((a, b) => b.amount - a.amount || compareText(a.name, b.name));
   const { perCoreHour, perGbHour, currency } = options.prices;
   const price = HOURS_PER_MONTH * { cores: perCoreHour, bytes: perGbHour / GB, "": 0 }[unit];
@@ -103,6 +112,9 @@ export function reportTopFunctions(
     totalAmount,
     ...(price > 0 && { totalMonthlyCost: totalAmount * price }),
     currency: price > 0 ? currency : "",
+    samplingAmount: samplingInterval * scale,
+    // A range that the limits leave nothing of has an infinite divisor.
+    coveredMs: Number.isFinite(options.divisorMs) ? options.divisorMs : 0,
   };
 }
 

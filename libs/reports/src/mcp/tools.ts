@@ -3,6 +3,8 @@ import {
   explainService,
   parsePeriod,
   InvalidQueryError,
+  isAllServices,
+  reportAllServices,
   reportArrivals,
   reportComparison,
   reportFunction,
@@ -114,10 +116,11 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   }),
   top_functions: tool({
     title: "Top functions",
-    description: "Ranks a service's code by what it uses.",
+    description:
+      "Ranks a service's code by what it uses. Without a service and a selector, ranks the functions of all services, with their change against the previous period.",
     input: {
-      service,
-      search: words("Lists only functions whose names contain this text.").optional(),
+      service: service.optional(),
+      search: words("Lists only names that match this text or regular expression, such as a|b.").optional(),
       list: z
         .enum(["calls", "self", "total", "libraries"])
         .default("calls")
@@ -129,7 +132,12 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
       exact,
       ...SCOPE,
     },
-    run: async (input, context) => await reportTop(await open(input.service, input, context), input),
+    async run({ service: name = "", ...input }, context) {
+      const selection = selectionOf(name, input, context);
+      return isAllServices(selection.name)
+        ? await reportAllServices(context.server, { ...input, ...selection })
+        : await reportTop(await open(name, input, context), input);
+    },
   }),
   function_detail: tool({
     title: "Function detail",

@@ -1,6 +1,7 @@
 import type { Estimate } from "@hearth/analysis/estimate";
 import { closest, InvalidArgumentError, NotFoundError, shorten } from "@hearth/errors";
 
+import type { Json } from "../text/api.ts";
 import { describeDetectionLimit } from "../text/estimates.ts";
 
 /*
@@ -36,8 +37,8 @@ export function suggest(wanted: string, names: readonly string[]): string {
 }
 
 /** For a "not found" message, says how much an estimate may have missed. Empty if it is exact. */
-export function estimateCaveat(estimate: Estimate | undefined): string {
-  return estimate ? `, but this ${describeDetectionLimit(estimate)}` : "";
+export function estimateCaveat(estimate: Json<Estimate> | undefined): string {
+  return estimate ? `, but this ${describeDetectionLimit(estimate as Estimate)}` : "";
 }
 
 /** Quotes and shortens an untrusted name, and escapes the quotes and backticks in it. */

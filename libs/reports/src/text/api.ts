@@ -1,4 +1,10 @@
-import type { HistoryReport, LabelTotalsReport, LineCosts, ProfileAnalysis } from "@hearth/analysis";
+import type {
+  HistoryReport,
+  LabelTotalsReport,
+  LineCosts,
+  ProfileAnalysis,
+  TopFunctions,
+} from "@hearth/analysis";
 import type { Acceptance, ChangeReport, Comparison, PeakExplanation, ServiceFinding } from "@hearth/findings";
 
 /**
@@ -25,6 +31,7 @@ export interface AnalysisResponses {
   readonly listAcceptances: { readonly acceptances: readonly Acceptance[] };
   readonly listChanges: ChangeReport;
   readonly listFindings: { readonly findings: readonly ServiceFinding[] };
+  readonly listTopFunctions: TopFunctions;
   readonly undoAcceptance: object;
 }
 

@@ -61,7 +61,7 @@ function analyze(task: AnalysisTask): [DescMessage, object] {
       return [
         method.listTopFunctions.output,
         {
-          ...reportTopFunctions(byType, task.options),
+          ...reportTopFunctions(byType, task.options, task.estimate?.samplingInterval),
           omitsEbpf: task.omitsEbpf,
         },
       ];

@@ -54,7 +54,8 @@ export async function fetchTopFunctionsTask(
   const estimates: Estimate[] = [];
   for (const value of new Set(types.toSorted())) {
     const ofType = [...matchers, { name: PROFILE_TYPE_LABEL, value, type: MatchType.EQUAL }];
-    const sides = [withProration(frontend, { range, matchers: ofType, selector: defaultSelector(ofType) })];
+    const selector = request.includeIdle ? undefined : defaultSelector(ofType);
+    const sides = [withProration(frontend, { range, matchers: ofType, selector })];
     byType.set(
       value,
       await fetchFunctions(
@@ -118,7 +119,8 @@ function listOptionsOf(request: ListTopFunctionsRequest) {
     );
   }
   const search = checkSearch("search", request.search);
-  return { measure, search, maxFunctions: request.maxFunctions || DEFAULT_MAX_FUNCTIONS };
+  const { functionNames } = request;
+  return { measure, search, functionNames, maxFunctions: request.maxFunctions || DEFAULT_MAX_FUNCTIONS };
 }
 
 function typeSelectionOf(request: ListTopFunctionsRequest): {

@@ -33,7 +33,7 @@ browserTest("a function becomes a recording rule, which is listed with its error
   await page.locator(".function-rows").getByText("Parse").first().click({ button: "right" });
   await choose(page, "Record as a metric");
   await choose(page, "Create the rule");
-  expect(await page.getByRole("alert").allInnerTexts()).toEqual([expect.stringContaining("already records")]);
+  expect(await dialog.getByRole("alert").innerText()).toContain("already records");
   await saveScreenshot(page, "rule-duplicate");
   await choose(page, "Close");
 

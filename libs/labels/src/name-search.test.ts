@@ -3,7 +3,6 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { searchNames } from "./name-search.ts";
-import { patternTerms } from "./search-terms.ts";
 
 const LOCK = "sync.(*Mutex).Lock";
 const MARSHAL = "encoding/json.Marshal";
@@ -40,10 +39,6 @@ describe("searchNames", () => {
   it("finds every name that is pasted as it is", () => {
     const anyName = fc.string({ unit: fc.constantFrom(...String.raw`aB1,.*+?|\()[]{}^$<>:`), minLength: 1 });
     fc.assert(fc.property(anyName, (name) => searchNames([`x${name}y`], name)[0]));
-  });
-
-  it("needs no engine for a list of plain names", () => {
-    expect(patternTerms("json.Marshal|net/http|a_b")).toEqual([]);
   });
 
   it("does not backtrack", () => {

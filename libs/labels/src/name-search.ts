@@ -9,7 +9,12 @@ import { RE2JS, RE2JSException } from "re2js";
 
 import { PatternMachine, type MatchWork } from "./pattern-machine.ts";
 import { patternSize } from "./pattern-size.ts";
-import { patternTerms, searchAsText } from "./search-terms.ts";
+
+/** A search with more terms is taken as one, since each term reads every name again. */
+const MAX_TERMS = 100;
+
+/** The dot is missing, because it is in most names, and hardly ever meant as a wildcard alone. */
+const OPERATOR = /[\\+*?()|[\]{}^$]/u;
 
 /** Compiling takes a few milliseconds per thousand instructions. */
 const MAX_INSTRUCTIONS = 10_000;
@@ -32,10 +37,11 @@ let latest: { readonly search: string; readonly machines: readonly PatternMachin
  * @throws {InvalidArgumentError} if the regular expressions are too large or too slow.
  */
 export function searchNames(names: readonly string[], search: string): boolean[] {
-  if (latest?.search !== search) latest = { search, machines: compileTerms(patternTerms(search)) };
+  const terms = searchTerms(search);
+  if (latest?.search !== search)
+    latest = { search, machines: compileTerms(terms.filter((term) => OPERATOR.test(term))) };
   const { machines } = latest;
-  const found = searchAsText(names, search);
-  if (machines.length === 0) return found;
+  const texts = terms.map((term) => term.toLowerCase());
   let stepsLeft = BASE_STEPS;
   const work: MatchWork = {
     spend(steps) {
@@ -43,10 +49,30 @@ export function searchNames(names: readonly string[], search: string): boolean[]
       if (stepsLeft < 0) throw tooComplex();
     },
   };
-  return names.map((name, index) => {
+  return names.map((name) => {
     stepsLeft += name.length;
-    return found[index]! || machines.some((machine) => machine.matches(name, work));
+    const lower = name.toLowerCase();
+    return texts.some((text) => lower.includes(text)) || machines.some((machine) => machine.matches(name, work));
   });
+}
+
+/** Splits a search at each `|` that is neither escaped nor in brackets, and drops empty terms. */
+function searchTerms(search: string): string[] {
+  const terms = new Set<string>();
+  let [start, depth, isInClass] = [0, 0, false];
+  for (let at = 0; at < search.length; at++) {
+    const character = search[at];
+    if (character === "\\") at++;
+    else if (isInClass || character === "[") isInClass = character !== "]";
+    else if (character === "(") depth++;
+    else if (character === ")") depth = Math.max(0, depth - 1);
+    else if (character === "|" && depth === 0) {
+      terms.add(search.slice(start, at));
+      start = at + 1;
+    }
+  }
+  terms.add(search.slice(start)).delete("");
+  return terms.size > 0 && terms.size <= MAX_TERMS ? [...terms] : [search];
 }
 
 function compileTerms(terms: readonly string[]): PatternMachine[] {

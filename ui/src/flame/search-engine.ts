@@ -1,12 +1,11 @@
 import { searchNames } from "@hearth/labels/name-search";
-import { searchAsText } from "@hearth/labels/search-terms";
 
-/** Like `searchNames`, but it takes a pattern that is too complex as text. */
-export function searchWithPatterns(names: readonly string[], search: string): boolean[] {
+/** Like `searchNames`, but a pattern that is too complex matches nothing. */
+export function findNames(names: readonly string[], search: string): boolean[] {
   try {
     return searchNames(names, search);
   } catch {
-    // The graph stays usable. The list beside it runs the same search, and shows the error.
-    return searchAsText(names, search);
+    // The graph stays usable. The list runs the same search, and shows the error.
+    return names.map(() => false);
   }
 }

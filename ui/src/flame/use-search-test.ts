@@ -1,22 +1,18 @@
 import { OTHER_NAME } from "@hearth/analysis";
-import { patternTerms, searchAsText } from "@hearth/labels/search-terms";
 import { useMemo } from "preact/hooks";
 
 import { useQuery } from "../api/use-query.ts";
 import type { FrameTree } from "./frame-tree.ts";
 
-/** Returns a test for the name indexes that match a search, or undefined without a search. */
+/** Returns a test for the name indexes that match a search, or undefined until there is one. */
 export function useSearchTest(
   { names }: FrameTree,
   search: string,
 ): ((nameIndex: number) => boolean) | undefined {
-  // The engine for regular expressions is as large as the rest of the page, and seldom needed.
-  const needsEngine = patternTerms(search).length > 0;
-  const engine = useQuery(needsEngine ? ["search engine"] : undefined, () => import("./search-engine.ts"));
-  const searchIn = engine.data?.searchWithPatterns ?? searchAsText;
+  // The engine for regular expressions is nearly as large as the rest of the page.
+  const engine = useQuery(search ? ["search engine"] : undefined, () => import("./search-engine.ts")).data;
   return useMemo(() => {
-    if (search === "") return undefined;
-    const matches = searchIn(names, search);
-    return (nameIndex: number) => nameIndex > OTHER_NAME && matches[nameIndex]!;
-  }, [names, search, searchIn]);
+    const matches = engine?.findNames(names, search);
+    return matches && ((nameIndex: number) => nameIndex > OTHER_NAME && matches[nameIndex]!);
+  }, [names, search, engine]);
 }

@@ -52,7 +52,9 @@ export function searchNames(names: readonly string[], search: string): boolean[]
   return names.map((name) => {
     stepsLeft += name.length;
     const lower = name.toLowerCase();
-    return texts.some((text) => lower.includes(text)) || machines.some((machine) => machine.matches(name, work));
+    return (
+      texts.some((text) => lower.includes(text)) || machines.some((machine) => machine.matches(name, work))
+    );
   });
 }
 

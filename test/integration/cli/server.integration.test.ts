@@ -151,7 +151,11 @@ describe("the MCP tools", () => {
       { search: "(*Rule).Matches|^nothing$" },
       /vs\. previous 3 h.*\n.* \| \+[\d.]+ cores \+\d+% \| `.*Matches` \| "checkout"\n/u,
     ],
-    ["top_functions", { list: "libraries", from: "2026-03-10T10:00Z" }, /CPU of all services.*no earlier data/su],
+    [
+      "top_functions",
+      { list: "libraries", from: "2026-03-10T10:00Z" },
+      /CPU of all services.*no earlier data/su,
+    ],
     ["top_functions", { type: "inuse" }, /Live heap of all services: [\d.]+ MB.*Remember/su],
     ["ingest_status", { service: "cart" }, /"cart" \| .* ago \| accepted/u],
   ])("responds to %s for %j, with its time range and a link", async (name, input, want) => {

@@ -26,6 +26,7 @@ import {
   combineRankings,
   formatMoney,
   listedFunctions,
+  MAX_RANKED_FUNCTIONS,
   MEASURE_EXPLANATIONS,
   rankedTypeIds,
   type Ranking,
@@ -98,15 +99,17 @@ export function FunctionsView(): VNode {
     );
     return combineRankings(await Promise.all(rankings));
   };
-  const load = (maxFunctions: number, signal: AbortSignal): Promise<Ranking> =>
-    fetchRanking(range, { search, maxFunctions }, signal);
+  const loadAll = async (signal: AbortSignal): Promise<Ranking> => {
+    const ranking = await fetchRanking(range, { search, maxFunctions: MAX_RANKED_FUNCTIONS }, signal);
+    return { ...ranking, functions: listedFunctions(ranking, measure) };
+  };
   const changesOf = (ranking: Ranking, signal: AbortSignal): Promise<Changes> =>
     fetchChanges(ranking, range, (period, functionNames) =>
       fetchRanking(period, { functionNames, maxFunctions: functionNames.length }, signal),
     );
   const key = ["top functions", range.fromMs, range.toMs, measure, search, wantedIds] as const;
   const query = useQuery(isReady ? key : undefined, async (signal): Promise<Loaded> => {
-    const ranking = await load(0, signal);
+    const ranking = await fetchRanking(range, { search }, signal);
     const loadChanges: Loaded["loadChanges"] = (later) => changesOf(ranking, later);
     return {
       ...ranking,
@@ -137,7 +140,7 @@ export function FunctionsView(): VNode {
           <RankingExport
             scope={{ typeId, selector: "{}", ...range }}
             measure={measure}
-            load={load}
+            load={loadAll}
             changesOf={changesOf}
           />
         </ExportMenu>

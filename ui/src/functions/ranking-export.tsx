@@ -1,7 +1,7 @@
 import { describeScope, type ExportScope } from "@hearth/reports/text/export-captions";
 import { profileType } from "@hearth/reports/text/profile-types";
 import type { FunctionChange } from "@hearth/reports/text/ranking-changes";
-import { listedFunctions, MAX_RANKED_FUNCTIONS, type Ranking } from "@hearth/reports/text/rankings";
+import type { Ranking } from "@hearth/reports/text/rankings";
 import type { VNode } from "preact";
 
 import { csvItem } from "../export/file-items.tsx";
@@ -10,7 +10,7 @@ interface RankingExportProps {
   readonly scope: ExportScope;
   /** Says what a function's amount includes, and names its column. */
   readonly measure: string;
-  readonly load: (maxFunctions: number, signal: AbortSignal) => Promise<Ranking>;
+  readonly load: (signal: AbortSignal) => Promise<Ranking>;
   readonly changesOf: (ranking: Ranking, signal: AbortSignal) => Promise<ReadonlyMap<string, FunctionChange>>;
 }
 
@@ -20,10 +20,9 @@ export function RankingExport({ scope, measure, load, changesOf }: RankingExport
   const isLibrary = measure === "library";
   const caption = `${describeScope(scope)}, mean of all instances together`;
   return csvItem(isLibrary ? "libraries" : "functions", "functions", async (signal) => {
-    const ranking = await load(MAX_RANKED_FUNCTIONS, signal);
-    const functions = listedFunctions(ranking, measure);
-    const changes = await changesOf({ ...ranking, functions }, signal);
-    const { currency, totalMonthlyCost } = ranking;
+    const ranking = await load(signal);
+    const changes = await changesOf(ranking, signal);
+    const { functions = [], currency, totalMonthlyCost } = ranking;
     const unit = ranking.unit || (type.isGauge ? type.unit : `${type.unit} per second`);
     const [rowTitle, amountTitle] = isLibrary ? ["library", "total"] : ["function", measure];
     return [

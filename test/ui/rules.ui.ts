@@ -4,11 +4,12 @@ import {
   accessibilityFindings,
   browserTest,
   eventually,
+  nightlyTest,
   NOW_UNIX_MS,
   saveScreenshot,
   settle,
 } from "./harness/index.ts";
-import { choose } from "./page-actions.ts";
+import { choose, pushOneCore } from "./page-actions.ts";
 
 browserTest("a function becomes a recording rule, which is listed with its error and deleted", async (ui) => {
   // Nothing listens at the receiver's address.
@@ -30,12 +31,6 @@ browserTest("a function becomes a recording rule, which is listed with its error
   await saveScreenshot(page, "rule-dialog");
   await choose(page, "Create the rule");
   await dialog.waitFor({ state: "detached" });
-  await page.locator(".function-rows").getByText("Parse").first().click({ button: "right" });
-  await choose(page, "Record as a metric");
-  await choose(page, "Create the rule");
-  expect(await dialog.getByRole("alert").innerText()).toContain("already records");
-  await saveScreenshot(page, "rule-duplicate");
-  await choose(page, "Close");
 
   await eventually(async () => {
     await push("");
@@ -48,14 +43,35 @@ browserTest("a function becomes a recording rule, which is listed with its error
   await section.getByText("cannot reach the receiver").waitFor();
   expect(await section.innerText()).toContain("profiles_recorded_cpu_shop_parse_nanoseconds");
   await saveScreenshot(page, "rule-list");
-  const button = section.getByRole("button", { name: /^Delete/u });
+  await choose(page, /^Delete profiles_recorded/u);
+  await choose(page, /^Delete for everyone/u);
+  await section.getByText("There are no rules.").waitFor();
+});
+
+nightlyTest("a rule is neither created twice nor deleted by one gesture", async (ui) => {
+  const server = await ui.startServer(["-ruler.enabled"]);
+  await pushOneCore(server.url, "app");
+  const page = await ui.open("service?service=app", { server });
+  for (let attempt = 0; attempt < 2; attempt++) {
+    await page.locator(".function-rows").getByText("work").first().click({ button: "right" });
+    await choose(page, "Record as a metric");
+    await choose(page, "Create the rule");
+  }
+  const problems = await page.getByRole("dialog").getByRole("alert").allInnerTexts();
+  await page.goto("status");
+  const section = page.getByRole("region", { name: "Recording rules" });
+  const button = section.getByRole("button", { name: /^Delete/u }).first();
   await button.focus();
   for (let repeat = 0; repeat < 2; repeat++) await page.keyboard.down("Enter");
   await page.keyboard.up("Enter");
+  await settle(page);
   await button.blur();
   await button.dblclick();
   await settle(page);
-  expect(await section.innerText()).toContain("Delete for everyone?");
-  await choose(page, /^Delete for everyone/u);
+  expect([problems, await section.getByRole("button").allInnerTexts()]).toEqual([
+    [expect.stringContaining("already records")],
+    ["Delete for everyone?"],
+  ]);
+  await button.click();
   await section.getByText("There are no rules.").waitFor();
 });

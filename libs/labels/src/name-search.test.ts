@@ -37,7 +37,8 @@ describe("searchNames", () => {
   });
 
   it("finds every name that is pasted as it is", () => {
-    const anyName = fc.string({ unit: fc.constantFrom(...String.raw`aB1,.*+?|\()[]{}^$<>:`), minLength: 1 });
+    const characters = String.raw`aB1,.*+?|\()[]{}^$<>:`.split("");
+    const anyName = fc.string({ unit: fc.constantFrom(...characters), minLength: 1 });
     fc.assert(fc.property(anyName, (name) => searchNames([`x${name}y`], name)[0]));
   });
 

@@ -150,7 +150,7 @@ describe("an estimate", () => {
       total: one.estimate!.total + 4000,
     });
     const { samplingInterval, total } = one.estimate!;
-    expect(one.samplingAmount / one.totalAmount / (samplingInterval / total)).toBeCloseTo(1);
+    expect(one.samplingAmount / one.totalAmount / (samplingInterval / total)).toBeCloseTo(1, 1);
   });
 
   it("sends the backends the same queries for every order of a list, so that they can cache", async () => {

@@ -4,10 +4,12 @@ import {
   accessibilityFindings,
   browserTest,
   eventually,
+  nightlyTest,
   NOW_UNIX_MS,
   saveScreenshot,
+  settle,
 } from "./harness/index.ts";
-import { choose } from "./page-actions.ts";
+import { choose, pushOneCore } from "./page-actions.ts";
 
 browserTest("a function becomes a recording rule, which is listed with its error and deleted", async (ui) => {
   // Nothing listens at the receiver's address.
@@ -43,5 +45,33 @@ browserTest("a function becomes a recording rule, which is listed with its error
   await saveScreenshot(page, "rule-list");
   await choose(page, /^Delete profiles_recorded/u);
   await choose(page, /^Delete for everyone/u);
+  await section.getByText("There are no rules.").waitFor();
+});
+
+nightlyTest("a rule is neither created twice nor deleted by one gesture", async (ui) => {
+  const server = await ui.startServer(["-ruler.enabled"]);
+  await pushOneCore(server.url, "app");
+  const page = await ui.open("service?service=app", { server });
+  for (let attempt = 0; attempt < 2; attempt++) {
+    await page.locator(".function-rows").getByText("work").first().click({ button: "right" });
+    await choose(page, "Record as a metric");
+    await choose(page, "Create the rule");
+  }
+  const problems = await page.getByRole("dialog").getByRole("alert").allInnerTexts();
+  await page.goto("status");
+  const section = page.getByRole("region", { name: "Recording rules" });
+  const button = section.getByRole("button", { name: /^Delete/u }).first();
+  await button.focus();
+  for (let repeat = 0; repeat < 2; repeat++) await page.keyboard.down("Enter");
+  await page.keyboard.up("Enter");
+  await settle(page);
+  await button.blur();
+  await button.dblclick();
+  await settle(page);
+  expect([problems, await section.getByRole("button").allInnerTexts()]).toEqual([
+    [expect.stringContaining("already records")],
+    ["Delete for everyone?"],
+  ]);
+  await button.click();
   await section.getByText("There are no rules.").waitFor();
 });

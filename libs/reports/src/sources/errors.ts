@@ -1,6 +1,7 @@
 import type { Estimate } from "@hearth/analysis/estimate";
 import { InvalidArgumentError, NotFoundError } from "@hearth/errors";
 
+import type { Json } from "../text/api.ts";
 import { describeDetectionLimit } from "../text/estimates.ts";
 import { quote, suggest } from "../text/suggestions.ts";
 
@@ -18,8 +19,8 @@ export class NoDataError extends NotFoundError {}
 export class InvalidQueryError extends InvalidArgumentError {}
 
 /** For a "not found" message, says how much an estimate may have missed. Empty if it is exact. */
-export function estimateCaveat(estimate: Estimate | undefined): string {
-  return estimate ? `, but this ${describeDetectionLimit(estimate)}` : "";
+export function estimateCaveat(estimate: Json<Estimate> | undefined): string {
+  return estimate ? `, but this ${describeDetectionLimit(estimate as Estimate)}` : "";
 }
 
 /** Quotes a name unless it is a single plain word, as the names of types and labels usually are. */

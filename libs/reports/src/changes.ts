@@ -40,7 +40,7 @@ import {
   toneOfEvent,
   unmentionedRelease,
 } from "./text/events.ts";
-import { formatFilters, ID_LABELS, parseFilters, splitSelector } from "./text/filters.ts";
+import { formatFilters, isIdFilter, parseFilters, splitSelector } from "./text/filters.ts";
 import { formatEstimate } from "./text/numbers.ts";
 import { typeParam } from "./text/profile-types.ts";
 import type { TimeRange } from "./text/time-range.ts";
@@ -178,7 +178,7 @@ export async function explainService(server: Server, selection: Selection): Prom
  */
 function withoutIds(matchers: string): string {
   const { filters, error } = parseFilters(matchers);
-  return error ? matchers : formatFilters(filters.filter(({ name }) => !ID_LABELS.includes(name)));
+  return error ? matchers : formatFilters(filters.filter((filter) => !isIdFilter(filter)));
 }
 
 function eventParagraph(event: TypedEvent, { toMs }: TimeRange): Paragraph {

@@ -254,8 +254,8 @@ describe("findings, through two query frontends", () => {
           push("incidents", service, rising(waiter, { "checkout;pay": 2000 }), { type: "locks" }),
         ]),
       );
-      const { services, pendingChecks = 0 } = await changes("incidents");
-      const listed = services.flatMap(({ serviceName, events = [] }) =>
+      const { services, pendingChecks } = await changes("incidents");
+      const listed = services.flatMap(({ serviceName, events }) =>
         events.map(({ otherProfileTypeIds = [] }) => `${serviceName} ${otherProfileTypeIds.length}`),
       );
       expect([listed.sort(), pendingChecks]).toEqual([["apart 0", "apart 0", "together 1"], 0]);

@@ -60,6 +60,11 @@ export function linkedTenant(): string {
   return parseAddress("", location.search).get("tenant");
 }
 
+/** Returns a link that keeps the tenant, for pages that are no views or do not have them loaded. */
+export function linkToPage(path: string): string {
+  return path + formatQuery({ tenant: linkedTenant() });
+}
+
 /** Names the tenant in the URL of a view or an operator page, without adding a history entry. */
 export function setLinkedTenant(tenant: string): void {
   if (tenant === linkedTenant()) return;

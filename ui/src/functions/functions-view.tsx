@@ -194,7 +194,9 @@ function headlineOf({
   const amount = amountFormat(unit, type)(totalAmount);
   const cost =
     totalMonthlyCost === undefined ? "" : `, or ${formatMoney(totalMonthlyCost, currency)} a month`;
-  return `All services: ${amount}${unit === "cores" ? "" : ` of ${typeNoun(type)}`} on average over the whole range${cost}`;
+  // Cores and counts already say what they measure.
+  const noun = unit === "cores" || type.unit === "count" ? "" : ` of ${typeNoun(type)}`;
+  return `All services: ${amount}${noun} on average over the whole range${cost}`;
 }
 
 function FunctionTable({ top, changes }: { readonly top: Loaded; readonly changes: Query<Changes> }): VNode {

@@ -10,6 +10,7 @@ import "./operator.css";
 import { render, type VNode } from "preact";
 
 import { Account, howToGetRole, NoAccess } from "../account/account.tsx";
+import { linkToPage, useAddress } from "../address/router.ts";
 import { loadConfig, may, useConfig } from "../api/config.ts";
 import { request } from "../api/http.ts";
 import { fetchServedPages } from "../api/operator-api.ts";
@@ -41,16 +42,18 @@ const TABS = {
 
 function Header(served: ServedPages): VNode {
   const isPhone = useIsPhone();
+  // The links change with the tenant in the URL.
+  useAddress();
   return (
     <>
       <header class="top">
-        <a class="brand" href={served.hasViews ? "./" : "admin"} aria-label="Hearth">
+        <a class="brand" href={linkToPage(served.hasViews ? "./" : "admin")} aria-label="Hearth">
           <span>Hearth</span>
         </a>
         <nav aria-label="Views">
           {served.hasViews &&
             Object.entries(TABS).map(([path, title]) => (
-              <a key={path} class="tab" href={path} aria-current={path === "status" || undefined}>
+              <a key={path} class="tab" href={linkToPage(path)} aria-current={path === "status" || undefined}>
                 {path === "file" && isPhone ? "File" : title}
               </a>
             ))}

@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 
+import { linkToPage } from "../address/router.ts";
 import { may } from "../api/config.ts";
 import { OPERATOR_PAGES, type ServedPages } from "../api/served-pages.ts";
 
@@ -12,7 +13,7 @@ export function ServerNav({ hasViews, operatorPaths }: ServedPages): VNode | nul
   return (
     <nav class="server-nav" aria-label="Server pages">
       {[...home, ...operatorPaths].map((path) => (
-        <a key={path} href={path} aria-current={path === current ? "page" : undefined}>
+        <a key={path} href={linkToPage(path)} aria-current={path === current ? "page" : undefined}>
           {OPERATOR_PAGES[path] ?? "Status"}
         </a>
       ))}

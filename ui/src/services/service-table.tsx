@@ -179,7 +179,8 @@ function PeriodChange({ overview, row }: RowProps): VNode {
   if (level === 0 && !row.typeIds.includes(row.typeId)) return <span class="quiet">stopped</span>;
   if (periodChange === undefined) return <span class="quiet">no earlier data</span>;
   if (direction === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">same</span>;
-  const amount = formatSigned(level - previousLevel, format);
+  // Like the percentage, the amount is about the time in which the service ran.
+  const amount = formatSigned(previousLevel * periodChange, format);
   // The "What happened" column already shows a percentage, and a second one would confuse.
   if (row.events.some(({ type }) => type !== "spike"))
     return (

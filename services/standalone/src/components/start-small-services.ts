@@ -26,12 +26,16 @@ export async function startMcp(context: ProcessContext): Promise<Component> {
 
 /** Starts the monitor, which checks for regressions in the background and sends alerts. */
 export async function startMonitor(context: ProcessContext): Promise<Component> {
-  const { queryFrontend, findings, alerts } = context.settings;
+  const { queryFrontend, findings, alerts, process } = context.settings;
   const client = context.resources.use(
     new HttpClient(await httpClientOptions("alerts", alerts), context.clock),
   );
   const { deps, checks } = await connectSmallService(context, { name: "monitor", calls: ["query-frontend"] });
-  const settings = { ...findings, queryTimeoutMs: queryFrontend.queryTimeoutMs, alerts };
+  const settings = {
+    ...findings,
+    queryTimeoutMs: queryFrontend.queryTimeoutMs,
+    alerts: { ...alerts, multitenancyEnabled: process.multitenancyEnabled },
+  };
   context.resources.use(new MonitorService(settings, { ...deps, client })).start();
   return { checks };
 }

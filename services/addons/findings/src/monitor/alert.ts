@@ -26,7 +26,9 @@ export const ALERT_NAMES = [
   SLOW_DRIFT,
 ];
 
-type Settings = Pick<AlertSettings, "externalUrl" | "labels" | "includeWaiting">;
+export interface Settings extends Pick<AlertSettings, "externalUrl" | "labels" | "includeWaiting"> {
+  readonly multitenancyEnabled?: boolean;
+}
 
 /** Returns the alert for a finding (the verdict on a release or a change), if it calls for one. */
 export function alertFor(tenant: string, found: ServiceFinding, settings: Settings): Alert | undefined {
@@ -99,7 +101,7 @@ function compareLink(
   settings: Settings,
 ): string {
   const params = withoutEmpty({
-    tenant: tenant === DEFAULT_TENANT ? "" : tenant,
+    tenant: tenant === DEFAULT_TENANT && !settings.multitenancyEnabled ? "" : tenant,
     service: serviceName,
     type: profileTypeId,
     ...(a && sideParams("a", a)),

@@ -12,15 +12,12 @@ import { throwIfAborted, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import * as z from "zod";
 
-import { extraLabels, urlBelow, type AlertSettings } from "../config.ts";
+import { extraLabels, urlBelow } from "../config.ts";
 import type { MonitorMetrics } from "../metrics.ts";
 import type { Report } from "./reporter.ts";
-import { ALERT_NAMES, alertFor, comparePage, type Alert } from "./alert.ts";
+import { ALERT_NAMES, alertFor, comparePage, type Alert, type Settings } from "./alert.ts";
 
-export interface AlertmanagerSettings extends Pick<
-  AlertSettings,
-  "externalUrl" | "labels" | "includeWaiting"
-> {
+export interface AlertmanagerSettings extends Settings {
   readonly url: string;
   /** Alertmanager resolves an alert by itself if we have not repeated it for this long. */
   readonly lifetimeMs: number;

@@ -48,6 +48,17 @@ async function alertsFor(
   return cluster.posted;
 }
 
+it.each([false, true])(
+  "a link names the default tenant if multi-tenancy is %s",
+  async (multitenancyEnabled) => {
+    await using cluster = new AlertingCluster();
+    cluster.add("anonymous", { findings: [slower("cart")] });
+    cluster.start({ alerts: { ...ALERTS, multitenancyEnabled } });
+    await cluster.clock.advance(MINUTE_MS);
+    expect(cluster.posted[0]!.generatorURL.includes("tenant=anonymous")).toBe(multitenancyEnabled);
+  },
+);
+
 describe("an alert", () => {
   const finding = {
     verdict: "slower",

@@ -3,6 +3,7 @@ import { TaskGroup } from "@hearth/runtime";
 import type { SmallServiceDeps } from "@hearth/server/small-service";
 import type { TenantStoreDeps } from "@hearth/tenant-store";
 
+import type { Settings } from "./alert.ts";
 import { Alertmanager } from "./alertmanager.ts";
 import { Checker } from "./checker.ts";
 import type { AlertSettings, FindingsSettings } from "../config.ts";
@@ -10,7 +11,7 @@ import { monitorMetrics } from "../metrics.ts";
 import { Reporter, type Report } from "./reporter.ts";
 
 export interface MonitorSettings extends FindingsSettings {
-  readonly alerts: Pick<AlertSettings, "alertmanagerUrls" | "externalUrl" | "labels" | "includeWaiting">;
+  readonly alerts: Pick<AlertSettings, "alertmanagerUrls"> & Settings;
 }
 
 export interface MonitorServiceDeps extends SmallServiceDeps, TenantStoreDeps {

@@ -30,16 +30,8 @@ import {
 import { rangeFields, type Server } from "./server.ts";
 import { nameOf, ServerSource, withMatchers, type Selection } from "./sources/server-source.ts";
 import { nameTypes } from "./sources/type-names.ts";
-import {
-  describeCoincidence,
-  describeEvent,
-  describeOtherTypes,
-  MAX_EVENTS,
-  periodsOf,
-  sidesOfEvent,
-  toneOfEvent,
-  unmentionedRelease,
-} from "./text/events.ts";
+import { describeCoincidence, describeEvent, describeOtherTypes } from "./text/event-sentences.ts";
+import { MAX_EVENTS, periodsOf, sidesOfEvent, toneOfEvent, unmentionedRelease } from "./text/events.ts";
 import { formatFilters, isIdFilter, parseFilters, splitSelector } from "./text/filters.ts";
 import { formatEstimate } from "./text/numbers.ts";
 import { typeParam } from "./text/profile-types.ts";

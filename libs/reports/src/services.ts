@@ -16,13 +16,8 @@ import { paragraph, sentence, table, text, value, type Report, type Row, type Te
 import type { Server } from "./server.ts";
 import { NoDataError, quote, suggest } from "./sources/errors.ts";
 import { nameTypes } from "./sources/type-names.ts";
-import {
-  describeAnomaly,
-  describeEvent,
-  describeOtherTypes,
-  MAX_EVENTS,
-  toneOfEvent,
-} from "./text/events.ts";
+import { describeAnomaly, describeEvent, describeOtherTypes } from "./text/event-sentences.ts";
+import { MAX_EVENTS, toneOfEvent } from "./text/events.ts";
 import { formatChange, plural } from "./text/numbers.ts";
 import { typeNoun, typeParam } from "./text/profile-types.ts";
 import { describeActivity, formatDuration } from "./text/times.ts";

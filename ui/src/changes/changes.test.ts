@@ -1,7 +1,8 @@
 import type { ChangeEvent, ChangeReport, Finding, ServiceChanges } from "@hearth/findings";
 import { describe, expect, it } from "@jest/globals";
 import { changedCalls } from "@hearth/reports/text/comparison";
-import { describeEvent, sidesOfEvent, sidesOfRelease, unmentionedRelease } from "@hearth/reports/text/events";
+import { describeEvent } from "@hearth/reports/text/event-sentences";
+import { sidesOfEvent, sidesOfRelease, unmentionedRelease } from "@hearth/reports/text/events";
 import { CPU_TYPE_ID, isEquivalentType, profileType } from "@hearth/reports/text/profile-types";
 import { locationOf, shortVersion, verdictLabel } from "@hearth/reports/text/verdicts";
 

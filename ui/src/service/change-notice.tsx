@@ -1,10 +1,8 @@
 import type { ChangeEvent, ChangeExplanation, Release } from "@hearth/findings";
 import { evaluationOf, isCodeChange, isRegression, isUndecided } from "@hearth/findings/verdicts";
 import type { Params } from "@hearth/reports/text/address";
+import { describeCoincidence, describeEvent, describeOtherTypes } from "@hearth/reports/text/event-sentences";
 import {
-  describeCoincidence,
-  describeEvent,
-  describeOtherTypes,
   paramsOfAnomaly,
   toneOfEvent,
   sidesOfEvent,

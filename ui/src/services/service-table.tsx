@@ -3,10 +3,8 @@ import type { ChangeEvent, Release } from "@hearth/findings";
 import { kindOf } from "@hearth/findings/checked-types";
 import { longestActiveMs } from "@hearth/findings/ranking";
 import { isCodeChange, isRegression } from "@hearth/findings/verdicts";
+import { describeCoincidence, describeEvent, describeOtherTypes } from "@hearth/reports/text/event-sentences";
 import {
-  describeCoincidence,
-  describeEvent,
-  describeOtherTypes,
   paramsOfAnomaly,
   toneOfEvent,
   sidesOfEvent,

@@ -99,9 +99,19 @@ async function buildServer(main, pathToRoot, options) {
     [[main], threads].map((entryPoints) => buildPart(pathToRoot, { ...options, entryPoints })),
   );
   mkdirSync(options.outdir, { recursive: true });
-  for (const { path, text } of builds.flatMap(({ outputFiles }) => outputFiles))
-    writeFileSync(path, withAsciiComments(text));
+  for (const { outputFiles, metafile } of builds)
+    for (const { path, text } of outputFiles)
+      writeFileSync(path, withAsciiComments(text) + sourcesComment(path, metafile));
   return Object.assign({}, ...builds.map(({ metafile }) => metafile?.inputs));
+}
+
+/** Names our sources at the end of a file without a source map, for those who read a stack trace. */
+function sourcesComment(path, metafile) {
+  const { inputs = {} } = metafile?.outputs[relative(ROOT, path).replaceAll(sep, "/")] ?? {};
+  return Object.entries(inputs)
+    .filter(([source, { bytesInOutput }]) => bytesInOutput > 0 && !source.includes("node_modules/"))
+    .map(([source]) => `// ${source}\n`)
+    .join("");
 }
 
 /** V8 keeps the text of each file, at two bytes per character if one character needs them. */

@@ -424,7 +424,7 @@ describe.each(users)("the installed server on Node $nodeMajor", (user) => {
   });
 });
 
-/** Returns the sources of the modules in a log. The bundler names each in a comment. */
+/** Returns the sources of the modules in a log. The bundle names each in a comment. */
 function sourcesIn(log: string): string[] {
   const loaded = new Set(readFileSync(log, "utf8").match(/^file:.*\.js$/gmu));
   return [...loaded].flatMap((url) => readFileSync(new URL(url), "utf8").match(/^\/\/ \S+\.[jt]s$/gmu) ?? []);

@@ -78,7 +78,8 @@ export async function reportRules(
  * Stores a new recording rule.
  *
  * @throws {NoDataError} with the nearest names, if no profile has the type or the function.
- * @throws {AlreadyExistsError} if a rule has the same ID, or records the same metric from these profiles.
+ * @throws {AlreadyExistsError} if a rule has the same ID. Without an ID, also if one records the same
+ *   metric from these profiles.
  */
 export async function createRule(server: Server, wanted: NewRule): Promise<Report> {
   const { typeId, functionName } = await resolveNames(server, wanted);
@@ -96,7 +97,8 @@ export async function createRule(server: Server, wanted: NewRule): Promise<Repor
     throw new AlreadyExistsError(
       `the rule ${quote(wanted.id)} already exists; delete it, or choose another ID`,
     );
-  const other = overlappingRule(request, statuses);
+  // A script that names its rules may add one before it deletes the one that it replaces.
+  const other = wanted.id === "" && overlappingRule(request, statuses);
   if (other)
     throw new AlreadyExistsError(
       `the rule ${quote(other.id ?? "")} already records ${request.metricName}, and sums would count both; delete it, or choose another name with --metric`,
